@@ -13,7 +13,7 @@ public final class ComparedSettings {
               + "|hot_standby|primary_.*|recovery_.*|restore_command|synchronous_standby_names"
               + "|synchronized_standby_slots|transaction_(isolation|read_only|deferrable)"
               + "|wal_(sender|receiver)_timeout|update_process_title|rale\\..*"
- + "|timescaledb\\.last_tuned.*");
+              + "|timescaledb\\.last_tuned.*");
 
   /** What is chosen to suit a machine's memory and processors, whatever its unit. */
   private static final Pattern CAPACITY =

@@ -79,7 +79,7 @@ public record EffectiveConfiguration(
     }
   }
 
-  /** Who looks after an {@link Entry}. */
+  /** Who looks after an {@link Item}. */
   public enum Owner {
     ADMINISTRATOR,
     /** It is a rule for replication, or comes from an authority that RALE has made. */
@@ -95,14 +95,14 @@ public record EffectiveConfiguration(
    * @param label for people
    * @param rank the length of the longest chain of earlier rules that take precedence over it
    */
-  public record Entry(String id, String label, long rank, Owner owner) {}
+  public record Item(String id, String label, long rank, Owner owner) {}
 
   /**
    * @param paths the files and directories that have the entries
    * @param digest equal for servers whose entries have the same effect
    * @param entries null if there are too many to report
    */
-  public record Entries(List<String> paths, String digest, @Nullable List<Entry> entries) {
+  public record Entries(List<String> paths, String digest, @Nullable List<Item> entries) {
     public Entries {
       paths = List.copyOf(paths);
       entries = entries == null ? null : List.copyOf(entries);

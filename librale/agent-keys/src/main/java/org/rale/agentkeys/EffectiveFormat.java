@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -48,7 +48,7 @@ final class EffectiveFormat {
   }
 
   private static int count(@Nullable Entries file) {
-    List<Entry> entries = file == null ? null : file.entries();
+    List<Item> entries = file == null ? null : file.entries();
     return entries == null ? 0 : entries.size();
   }
 
@@ -89,12 +89,12 @@ final class EffectiveFormat {
 
   private static JsonLine write(JsonLine json, Entries file) {
     json.strings("paths", paths(file.paths())).field("digest", file.digest());
-    List<Entry> entries = file.entries();
+    List<Item> entries = file.entries();
     if (entries == null) {
       return json;
     }
     json.name("entries").open('[');
-    for (Entry entry : entries) {
+    for (Item entry : entries) {
       json.open('{').field("id", entry.id()).field("label", printable(entry.label()));
       if (entry.rank() != 0) {
         json.field("rank", entry.rank());
@@ -157,13 +157,13 @@ final class EffectiveFormat {
   }
 
   private static Entries readEntries(JsonObject json) throws MalformedException {
-    List<Entry> entries = null;
+    List<Item> entries = null;
     if (json.has("entries")) {
       entries = new ArrayList<>();
       for (Object each : json.list("entries")) {
         JsonObject entry = JsonObject.of(each);
         entries.add(
-            new Entry(
+            new Item(
                 entry.text("id"),
                 printable(entry.text("label")),
                 entry.has("rank") ? entry.number("rank") : 0,

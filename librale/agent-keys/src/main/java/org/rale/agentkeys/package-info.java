@@ -17,6 +17,8 @@
  *       postgres}, {@code settings}, {@code physical_slots}, {@code logical_slots}, {@code
  *       slot_positions}, {@code failover_slots}, {@code invalid_slots}, and {@code slot_clients}:
  *       the state and the lag for each of {@code physical_slots}, in the same order
+ *   <li>{@code detail/settings/NAME}: the server's {@link
+ *       org.rale.agentkeys.EffectiveConfiguration}
  *   <li>{@code detail/switchover-refusal}: those of a problem: {@code code}, {@code severity},
  *       {@code message} (up to 1,200 characters) and {@code hint} (600)
  *   <li>{@code detail/request}: {@code message}, and {@code outcome}: {@code done}, {@code

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ComparedSettings;
 import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -153,19 +153,19 @@ public record Comparison(Side primary, Side successor) {
   }
 
   private List<String> phrases(
-      Topic topic, @Nullable List<Entry> present, @Nullable List<Entry> next) {
+      Topic topic, @Nullable List<Item> present, @Nullable List<Item> next) {
     if (present == null || next == null) {
       // The digest of the rules covers their secrets.
       return topic == Topic.RULES && !haveSameKey()
           ? List.of()
           : List.of(topic.word() + " has other contents");
     }
-    List<Entry> ours = counted(topic, present);
-    List<Entry> theirs = counted(topic, next);
-    Map<String, Entry> onlyOurs = without(ours, theirs);
-    Map<String, Entry> onlyTheirs = without(theirs, ours);
+    List<Item> ours = counted(topic, present);
+    List<Item> theirs = counted(topic, next);
+    Map<String, Item> onlyOurs = without(ours, theirs);
+    Map<String, Item> onlyTheirs = without(theirs, ours);
     List<String> phrases = new ArrayList<>();
-    for (Map.Entry<String, Entry> each : onlyOurs.entrySet()) {
+    for (Map.Entry<String, Item> each : onlyOurs.entrySet()) {
       phrases.add(
           describe(topic, each.getValue())
               + (onlyTheirs.remove(each.getKey()) == null
@@ -188,14 +188,14 @@ public record Comparison(Side primary, Side successor) {
       phrases.subList(MAX_ENTRIES_SHOWN, phrases.size()).clear();
       phrases.add("%d more entries of %s differ".formatted(more, topic.word()));
     }
-    return phrases;
+    return List.copyOf(phrases);
   }
 
   /** Returns the entries that can be compared at the moment. */
-  private List<Entry> counted(Topic topic, List<Entry> entries) {
+  private List<Item> counted(Topic topic, List<Item> entries) {
     if (topic == Topic.RULES && !haveSameKey()) {
       return entries.stream()
-          .map(each -> new Entry(each.label(), each.label(), 0, each.owner()))
+          .map(each -> new Item(each.label(), each.label(), 0, each.owner()))
           .toList();
     }
     boolean rotating = topic != Topic.RULES && isChanging(EffectiveConfiguration.ROTATION);
@@ -203,16 +203,16 @@ public record Comparison(Side primary, Side successor) {
   }
 
   /** Returns the entries that the others lack, by label. */
-  private static Map<String, Entry> without(List<Entry> entries, List<Entry> others) {
-    Set<String> known = new TreeSet<>(others.stream().map(Entry::id).toList());
-    Map<String, Entry> rest = new LinkedHashMap<>();
+  private static Map<String, Item> without(List<Item> entries, List<Item> others) {
+    Set<String> known = new TreeSet<>(others.stream().map(Item::id).toList());
+    Map<String, Item> rest = new LinkedHashMap<>();
     entries.stream()
         .filter(each -> !known.contains(each.id()))
         .forEach(each -> rest.putIfAbsent(each.label(), each));
     return rest;
   }
 
-  private static String describe(Topic topic, Entry entry) {
+  private static String describe(Topic topic, Item entry) {
     return switch (topic) {
       case RULES -> "the rule \"%s\"".formatted(entry.label());
       case MAPS -> "the line \"%s\" of pg_ident.conf".formatted(entry.label());

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -42,6 +42,9 @@ final class DifferenceRemedy {
   /** ALTER SYSTEM takes these element by element, and would quote a whole list as one. */
   private static final String QUOTED_LIST =
       "search_path|temp_tablespaces|.*_preload_libraries|oauth_validator_libraries";
+
+  /** Such a value is changed on the primary, and never spread. */
+  private static final String LOSES_COMMITS = "off|local|remote_write";
 
   /** Stands for a value that is not in the store. */
   private static final String PLACEHOLDER = "VALUE";
@@ -98,6 +101,13 @@ final class DifferenceRemedy {
       remove(name, found);
       return;
     }
+    if (name.matches("fsync|synchronous_commit") && wanted.text().matches(LOSES_COMMITS)) {
+      onPrimary.add(
+          found == null && wanted.origin() == Origin.ALTER_SYSTEM
+              ? reset(name)
+              : alterSystem(name, found == null ? "on" : found.text()));
+      return;
+    }
     if (wanted.isDigest()) {
       notes.add(
           "%s stands for what SHOW gives for that setting on %s"
@@ -115,7 +125,9 @@ final class DifferenceRemedy {
     if (wanted.origin() == Origin.ALTER_SYSTEM) {
       onPrimary.add(reset(name));
     }
-    if (origin(found) == Origin.ALTER_SYSTEM || origin(found) == Origin.FILE) {
+    // The first block of shared settings follows all other lines.
+    boolean hasBlock = comparison.successor().configuration().sharedVersion() > 0;
+    if (origin(found) == Origin.ALTER_SYSTEM || (origin(found) == Origin.FILE && hasBlock)) {
       remove(name, found);
     }
   }
@@ -201,8 +213,8 @@ final class DifferenceRemedy {
    * that was edited there.
    */
   private boolean importEndsIt() {
-    List<Entry> wanted = rules(comparison.primary());
-    List<Entry> found = rules(comparison.successor());
+    List<Item> wanted = rules(comparison.primary());
+    List<Item> found = rules(comparison.successor());
     return wanted != null
         && found != null
         && comparison.primary().configuration().paths(Topic.RULES).size() == 1
@@ -212,27 +224,36 @@ final class DifferenceRemedy {
             .noneMatch(each -> each.code() == ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED);
   }
 
-  private static @Nullable List<Entry> rules(Side side) {
+  private static @Nullable List<Item> rules(Side side) {
     Entries file = side.configuration().files().get(Topic.RULES);
     return file == null ? null : file.entries();
   }
 
-  private static List<String> ids(List<Entry> rules, Owner owner) {
-    return rules.stream().filter(each -> each.owner() == owner).map(Entry::id).toList();
+  private static List<String> ids(List<Item> rules, Owner owner) {
+    return rules.stream().filter(each -> each.owner() == owner).map(Item::id).toList();
   }
 
   private void addCopy(Topic topic) {
     List<String> from = comparison.primary().configuration().paths(topic);
     List<String> to = comparison.successor().configuration().paths(topic);
     Address address = primary.address();
-    if (from.size() != 1 || to.size() != 1 || address == null) {
+    if (from.isEmpty()
+        || to.isEmpty()
+        || address == null
+        || (from.size() + to.size() > 2 && !names(from).equals(names(to)))) {
       addFiles(topic);
       return;
     }
     String host = address.host().contains(":") ? "[" + address.host() + "]" : address.host();
-    onSuccessor.add(
-        "scp -- %s %s"
-            .formatted(Shell.word(host + ":" + from.getFirst()), Shell.word(to.getFirst())));
+    for (int index = 0; index < Math.min(from.size(), to.size()); index++) {
+      onSuccessor.add(
+          "scp -- %s %s"
+              .formatted(Shell.word(host + ":" + from.get(index)), Shell.word(to.get(index))));
+    }
+  }
+
+  private static List<String> names(List<String> paths) {
+    return paths.stream().map(path -> path.substring(path.lastIndexOf('/') + 1)).toList();
   }
 
   private void addFiles(Topic topic) {

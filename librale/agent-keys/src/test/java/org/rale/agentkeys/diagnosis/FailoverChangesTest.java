@@ -15,7 +15,7 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -48,8 +48,8 @@ final class FailoverChangesTest {
     }
 
     void has(Topic topic, Owner owner, String... labels) {
-      List<Entry> entries =
-          List.of(labels).stream().map(label -> new Entry(label, label, 0, owner)).toList();
+      List<Item> entries =
+          List.of(labels).stream().map(label -> new Item(label, label, 0, owner)).toList();
       files.put(
           topic, new Entries(List.of("/" + name + "/file"), List.of(labels).toString(), entries));
     }
@@ -234,6 +234,12 @@ final class FailoverChangesTest {
   }
 
   @Test
+  void hintSpreadsNoValueThatLosesCommits() {
+    primary.set("fsync", "off", Origin.FILE);
+    assertThat(hint()).startsWith("on pg1, run ALTER SYSTEM SET fsync = 'on';");
+  }
+
+  @Test
   void hintImportsRulesOnlyIfThatEndsTheDifference() {
     primary.has(Topic.RULES, Owner.SERVER, "a");
     standby.has(Topic.RULES, Owner.ADMINISTRATOR);
@@ -274,7 +280,7 @@ final class FailoverChangesTest {
                 Map.of("jit", new Value("o_ff", "o_ff", Origin.ALTER_SYSTEM, false, "")),
                 Map.of(
                     Topic.RULES,
-                    new Entries(List.of("/p"), "#d", List.of(new Entry("#i", "l", 2, Owner.RALE)))),
+                    new Entries(List.of("/p"), "#d", List.of(new Item("#i", "l", 2, Owner.RALE)))),
                 Set.of("port"),
                 Set.of()));
     assertThat(EffectiveConfiguration.parse(stored.replaceFirst("1", "2"))).isNull();

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -51,9 +51,9 @@ final class SiteDifferences {
     whole
         .files()
         .forEach((topic, file) -> {
-          List<Entry> entries = file.entries();
+          List<Item> entries = file.entries();
           if (topic != Topic.RULES && entries != null) {
-            List<Entry> common =
+            List<Item> common =
                 entries.stream()
                     .filter(each -> each.owner() != Owner.RALE)
                     .filter(each -> topic != Topic.MAPS || !isFor(logins, each))
@@ -88,7 +88,7 @@ final class SiteDifferences {
     return whole.withFiles(files).withSettings(common);
   }
 
-  private static boolean isFor(List<String> roles, Entry mapping) {
+  private static boolean isFor(List<String> roles, Item mapping) {
     return roles.stream().anyMatch(role -> mapping.label().endsWith(" " + role));
   }
 

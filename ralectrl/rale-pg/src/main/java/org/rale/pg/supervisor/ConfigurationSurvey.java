@@ -39,7 +39,7 @@ final class ConfigurationSurvey {
 
   private final Host host;
   private final Executor background;
-  private final Interval interval = new Interval(1000);
+  private final Interval interval = new Interval(2000);
   private final AtomicBoolean busy = new AtomicBoolean();
   private @Nullable Answers answers;
   private List<Object> surveyed = List.of();

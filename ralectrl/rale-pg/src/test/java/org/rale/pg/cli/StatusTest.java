@@ -57,7 +57,8 @@ class StatusTest {
     ClusterState state = healthy("settings/pg1=work_mem=8MB", "settings/pg2=work_mem=9MB");
 
     assertThat(SwitchoverReview.changes(state, "pg2"::equals))
-        .containsExactly("A switchover to pg2 brings a change: work_mem is 8MB on pg1 and 9MB on pg2.");
+        .containsExactly(
+            "A switchover to pg2 brings a change: work_mem is 8MB on pg1 and 9MB on pg2.");
     assertThat(SwitchoverReview.changes(state, "pg3"::equals)).isEmpty();
   }
 

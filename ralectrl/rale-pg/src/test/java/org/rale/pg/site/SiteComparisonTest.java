@@ -5,12 +5,6 @@ import static org.rale.pg.site.SiteProfile.Union.IMPOSSIBLE;
 import static org.rale.pg.site.SiteProfile.Union.POSSIBLE;
 import static org.rale.pg.site.SiteProfile.Union.UNITED;
 
-import org.rale.agentkeys.EffectiveConfiguration;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
-import org.rale.agentkeys.EffectiveConfiguration.Owner;
-import org.rale.agentkeys.EffectiveConfiguration.Topic;
-import org.rale.pg.server.configuration.Digests;
-import org.rale.pg.site.SiteProfile.Exact;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.agentkeys.BackupPolicy;
+import org.rale.agentkeys.EffectiveConfiguration;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
+import org.rale.agentkeys.EffectiveConfiguration.Owner;
+import org.rale.agentkeys.EffectiveConfiguration.Topic;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SharedConfiguration;
@@ -34,6 +32,8 @@ import org.rale.pg.admin.SiteStates;
 import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.rules.model.ServerReport;
 import org.rale.pg.rules.model.SiteReply;
+import org.rale.pg.server.configuration.Digests;
+import org.rale.pg.site.SiteProfile.Exact;
 import org.rale.pg.site.SiteProfile.InForce;
 import org.rale.pg.site.SiteProfile.Union;
 
@@ -187,7 +187,7 @@ final class SiteComparisonTest {
     assertThat(new SiteComparison(small, small).atWritingSite(NOTHING)).isEmpty();
   }
 
-  private static InForce exact(String user, boolean mayLead, Topic topic, Entry... entries) {
+  private static InForce exact(String user, boolean mayLead, Topic topic, Item... entries) {
     EffectiveConfiguration configuration =
         EffectiveConfiguration.UNKNOWN.withFiles(
             Map.of(topic, Digests.entries(List.of("/" + user), List.of(entries))));
@@ -203,8 +203,8 @@ final class SiteComparisonTest {
 
   @Test
   void authoritiesAndMapsDifferUnlessTheyAreRalesOwnOrAcceptedOrTheServerMayNotLead() {
-    Entry own = new Entry("1", "CN=RALE authority 1", 0, Owner.RALE);
-    Entry added = new Entry("2", "CN=Company", 0, Owner.ADMINISTRATOR);
+    Item own = new Item("1", "CN=RALE authority 1", 0, Owner.RALE);
+    Item added = new Item("2", "CN=Company", 0, Owner.ADMINISTRATOR);
     InForce none = exact("west", true, Topic.AUTHORITIES);
     InForce both = exact("east", true, Topic.AUTHORITIES, own, added);
 
@@ -220,9 +220,10 @@ final class SiteComparisonTest {
         .isEmpty();
     assertThat(SiteProfile.parse(profile(UNITED, both).encode())).contains(profile(UNITED, both));
 
-    Entry login = new Entry("3", "certs db east", 0, Owner.ADMINISTRATOR);
-    Entry job = new Entry("4", "jobs root postgres", 0, Owner.ADMINISTRATOR);
-    assertThat(findings(exact("west", true, Topic.MAPS), exact("east", true, Topic.MAPS, login, job)))
+    Item login = new Item("3", "certs db east", 0, Owner.ADMINISTRATOR);
+    Item job = new Item("4", "jobs root postgres", 0, Owner.ADMINISTRATOR);
+    assertThat(
+            findings(exact("west", true, Topic.MAPS), exact("east", true, Topic.MAPS, login, job)))
         .contains("jobs root postgres")
         .doesNotContain("certs");
   }

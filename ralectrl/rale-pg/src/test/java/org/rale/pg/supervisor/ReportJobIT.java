@@ -3,16 +3,16 @@ package org.rale.pg.supervisor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import org.rale.agentkeys.EffectiveConfiguration;
-import java.util.stream.Stream;
-import org.rale.pg.rules.model.Report;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Policy;
+import org.rale.pg.rules.model.Report;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.configuration.Configuration;
 import org.rale.pg.server.reload.ReloadOutcome;
@@ -132,10 +132,10 @@ final class ReportJobIT {
         .isEqualTo(EffectiveConfiguration.Origin.ALTER_SYSTEM);
     assertThat(found.files()).containsOnlyKeys(EffectiveConfiguration.Topic.values());
     assertThat(found.changing()).contains("app.limit").doesNotContain("archive_command");
-    String guess = server.sql("select hashtextextended('push hunter2', 0) & 1048575");
+    String guess = server.sql("select hashtextextended('push hunter2', 0) & 1048575").getFirst();
     assertThat(notes.settings() + notes.effective())
         .contains("archive_command=#")
-        .doesNotContain("hunter2", "=#" + guess.strip() + " ");
+        .doesNotContain("hunter2", "=#" + guess + " ");
   }
 
   @Test

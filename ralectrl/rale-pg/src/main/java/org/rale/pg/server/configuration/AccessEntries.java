@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 
 /** Reduces access rules and user maps to their effect, whatever their spelling. It is pure. */
@@ -27,12 +27,12 @@ public final class AccessEntries {
    * @param ignored the roles whose own rules are left out
    * @param secret makes the digest of a rule that has options
    */
-  public static List<Entry> ofRules(
+  public static List<Item> ofRules(
       List<String> lines,
       List<String> ignored,
       UnaryOperator<String> secret,
       Function<AccessRule, Owner> owner) {
-    List<Entry> entries = new ArrayList<>();
+    List<Item> entries = new ArrayList<>();
     Set<String> seen = new HashSet<>();
     Map<String, Long> ranks = new HashMap<>();
     RuleIndex earlier = new RuleIndex();
@@ -60,7 +60,7 @@ public final class AccessEntries {
       String id =
           Digests.ofPublic(
               connections + (options.isEmpty() ? "" : secret.apply(options.toString())));
-      entries.add(new Entry(id, label(rule), rank, owner.apply(rule)));
+      entries.add(new Item(id, label(rule), rank, owner.apply(rule)));
     }
     return entries;
   }
@@ -72,11 +72,11 @@ public final class AccessEntries {
   }
 
   /** Returns the lines of pg_ident.conf, whose order has no effect. */
-  static List<Entry> ofMaps(List<String> lines) {
+  static List<Item> ofMaps(List<String> lines) {
     return lines.stream()
         .map(line -> String.join(" ", fields(line).stream().map(AccessEntries::plain).toList()))
         .distinct()
-        .map(line -> new Entry(Digests.ofPublic(line), line, 0, Owner.ADMINISTRATOR))
+        .map(line -> new Item(Digests.ofPublic(line), line, 0, Owner.ADMINISTRATOR))
         .toList();
   }
 

@@ -23,7 +23,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.tls.Authorities;
 import org.rale.tls.TrustFile;
@@ -48,8 +48,8 @@ final class ClientTrust {
     return new TrustFile(file, text(file)).hasMarks();
   }
 
-  static List<Entry> authorities(Path file, Instant now) throws IOException {
-    Map<String, Entry> entries = new TreeMap<>();
+  static List<Item> authorities(Path file, Instant now) throws IOException {
+    Map<String, Item> entries = new TreeMap<>();
     for (byte[] encoded : blocks(file, "CERTIFICATE")) {
       X509Certificate each = certificate(file, encoded);
       boolean own = Authorities.isGeneratedName(each.getIssuerX500Principal());
@@ -59,7 +59,7 @@ final class ClientTrust {
         String id =
             Digests.ofPublic(
                 subject + Base64.getEncoder().encodeToString(each.getPublicKey().getEncoded()));
-        entries.put(id, new Entry(id, subject, 0, owner(each.getIssuerX500Principal())));
+        entries.put(id, new Item(id, subject, 0, owner(each.getIssuerX500Principal())));
       }
     }
     return List.copyOf(entries.values());
@@ -80,7 +80,7 @@ final class ClientTrust {
   }
 
   /** Returns the latest list of each issuer, for a server that demands such lists. */
-  static List<Entry> revocations(List<Path> files, Instant now) throws IOException {
+  static List<Item> revocations(List<Path> files, Instant now) throws IOException {
     Map<X500Principal, X509CRL> latest = new HashMap<>();
     for (Path file : files) {
       for (byte[] encoded : blocks(file, "X509 CRL")) {
@@ -88,21 +88,24 @@ final class ClientTrust {
         latest.merge(
             list.getIssuerX500Principal(),
             list,
-            (one, other) -> other.getThisUpdate().before(one.getThisUpdate()) ? one : other);
+            (one, other) ->
+                other.getThisUpdate().toInstant().isBefore(one.getThisUpdate().toInstant())
+                    ? one
+                    : other);
       }
     }
     if (latest.isEmpty()) {
       // OpenSSL then rejects every certificate.
       return List.of(
-          new Entry(
+          new Item(
               "none", "an ssl_crl_file or ssl_crl_dir without a list", 0, Owner.ADMINISTRATOR));
     }
-    Map<String, Entry> entries = new TreeMap<>();
+    Map<String, Item> entries = new TreeMap<>();
     latest.forEach((issuer, list) -> entries.put(issuer.getName(), entry(issuer, list, now)));
     return List.copyOf(entries.values());
   }
 
-  private static Entry entry(X500Principal issuer, X509CRL list, Instant now) {
+  private static Item entry(X500Principal issuer, X509CRL list, Instant now) {
     Set<? extends X509CRLEntry> revoked = list.getRevokedCertificates();
     List<String> serials =
         revoked == null
@@ -110,7 +113,7 @@ final class ClientTrust {
             : revoked.stream().map(each -> each.getSerialNumber().toString(16)).sorted().toList();
     boolean expired =
         list.getNextUpdate() != null && list.getNextUpdate().toInstant().isBefore(now);
-    return new Entry(
+    return new Item(
         Digests.ofPublic(issuer.getName() + serials + expired),
         "the %srevocation list of \"%s\"".formatted(expired ? "expired " : "", issuer.getName()),
         0,

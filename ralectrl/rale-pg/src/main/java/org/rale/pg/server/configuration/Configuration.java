@@ -81,8 +81,8 @@ public record Configuration(
       Map.of("us", 1e-3, "s", 1e3, "min", 60e3, "h", 3600e3, "d", 86_400e3);
 
   /**
-   * All agents must produce the same text, because status compares them, also during an upgrade.
-   * Both forms of the {@link ArchiveCommand} count as equal.
+   * Commands look up single settings in this summary. BESIDE-0.9: its agents must produce the same
+   * text, because they are compared by it. Both forms of the {@link ArchiveCommand} count as equal.
    */
   private static final String REPORT =
       """
@@ -147,7 +147,8 @@ public record Configuration(
 
   /**
    * Returns the settings that should be equal on all servers and are not the defaults, and the
-   * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash.
+   * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash, which needs
+   * a key before it is stored.
    */
   public String report(SqlSession session) throws SQLException {
     StringBuilder more = new StringBuilder();

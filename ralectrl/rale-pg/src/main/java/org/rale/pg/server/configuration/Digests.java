@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 
 /**
  * Makes the digests by which servers compare what they don't show.
@@ -42,7 +42,7 @@ public record Digests(@Nullable SecretCipher cipher) {
   }
 
   /** Adds the digest of all entries, in which only the ranks stand for their order. */
-  public static Entries entries(List<String> paths, List<Entry> entries) {
+  public static Entries entries(List<String> paths, List<Item> entries) {
     String all =
         entries.stream()
             .map(each -> each.id() + ":" + each.rank())

@@ -1,6 +1,8 @@
 package org.rale.pg.server.configuration;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.rale.agentkeys.EffectiveConfiguration;
 import org.rale.agentkeys.EffectiveConfiguration.Entries;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
 import org.rale.agentkeys.Pairing;
@@ -48,7 +50,7 @@ public final class EffectiveReader {
 
   private interface Source {
     /** Adds the further paths that it reads. */
-    List<Entry> read(List<Path> watched) throws IOException;
+    List<Item> read(List<Path> watched) throws IOException;
   }
 
   public EffectiveReader(
@@ -74,7 +76,7 @@ public final class EffectiveReader {
           changing.add(EffectiveConfiguration.ROTATION);
         }
         files.put(topic, entries(topic, named, source(topic, named, loaded, now), now));
-      } catch (IOException | InvalidPathException e) {
+      } catch (IOException | UncheckedIOException | InvalidPathException e) {
         readings.remove(topic);
       }
     }
@@ -149,7 +151,7 @@ public final class EffectiveReader {
     };
   }
 
-  private List<Entry> rules(Path file, List<Path> watched) throws IOException {
+  private List<Item> rules(Path file, List<Path> watched) throws IOException {
     List<String> lines = lines(file, watched);
     String text = Disk.read(file);
     Set<String> local =
@@ -164,9 +166,7 @@ public final class EffectiveReader {
         rule ->
             rule.isForReplication(replicationUser)
                 ? Owner.RALE
-                : local.contains(rule.text())
-                    ? Owner.SERVER
-                    : Owner.ADMINISTRATOR);
+                : local.contains(rule.text()) ? Owner.SERVER : Owner.ADMINISTRATOR);
   }
 
   private static List<String> lines(Path file, List<Path> watched) throws IOException {
@@ -184,12 +184,17 @@ public final class EffectiveReader {
     if (last != null
         && last.named.equals(named)
         && last.stamps.equals(stamps)
-        && Duration.between(last.at, now).abs().compareTo(MAX_AGE) < 0) {
+        && (topic == Topic.RULES || Duration.between(last.at, now).abs().compareTo(MAX_AGE) < 0)) {
       return last.entries;
     }
     List<Path> watched = new ArrayList<>(named);
-    List<Entry> found = source.read(watched);
-    List<Path> shown = topic == Topic.REVOCATIONS ? named : watched;
+    List<Item> found = source.read(watched);
+    List<Path> shown =
+        topic == Topic.REVOCATIONS
+            ? named
+            : watched.stream()
+                .filter(path -> named.contains(path) || Files.isRegularFile(path))
+                .toList();
     Entries entries = Digests.entries(shown.stream().map(Path::toString).toList(), found);
     readings.put(topic, new Reading(named, watched, stamps, now, entries));
     return entries;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.EffectiveConfiguration;
-import org.rale.agentkeys.EffectiveConfiguration.Entry;
+import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Origin;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 import org.rale.agentkeys.EffectiveConfiguration.Topic;
@@ -159,7 +159,7 @@ final class EffectiveReaderTest {
         LOCAL,
         SharedBlock.END);
     assertThat(one.read().files().get(Topic.RULES).entries())
-        .extracting(Entry::owner)
+        .extracting(Item::owner)
         .containsExactly(Owner.RALE, Owner.SERVER, Owner.ADMINISTRATOR);
   }
 
