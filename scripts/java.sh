@@ -3,6 +3,11 @@
 # It is installed in lib/rale. Every command runs it, so it avoids starting processes.
 # shellcheck disable=SC2034 # the results are for the launchers
 
+# Scripts take standard output for the result, so Java's warnings go to standard error. An archive that does not fit is
+# ignored silently. The launchers put quiet_output last, since the user's options could ask for a log there.
+java_log='-Xlog:all=off:stdout -Xlog:all=warning,aot*=off,cds*=off,class+path=off:stderr'
+quiet_output='-XX:+DisplayVMOutputToStderr -Xlog:all=off:stdout'
+
 # find_java DIR: prefers DIR/runtime, or DIR/system-java, which is a package's link to the distribution's Java. Then
 # come JAVA_HOME and the PATH. Sets java, java_home, java_version (such as 25) and java_build (such as 25.0.3+9).
 # The last two are empty without a "release" file.

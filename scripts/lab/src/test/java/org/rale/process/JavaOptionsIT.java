@@ -41,4 +41,25 @@ class JavaOptionsIT {
     assertThat(out).content().startsWith(program + " ").hasLineCount(1);
     assertThat(messages.contains("JAVA_OPTS is ignored")).isEqualTo(warns);
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ralectrl, RALE_JAVA_OPTS",
+    "raled, JAVA_TOOL_OPTIONS",
+    "postgresql/rale-pg, RALE_PG_JAVA_OPTS"
+  })
+  void nothingThatJavaPrintsReachesStandardOutput(String program, String variable)
+      throws Exception {
+    Path out = directory.resolve("out");
+    Path err = directory.resolve("err");
+    ProcessBuilder command =
+        new ProcessBuilder(Checkout.ROOT.resolve("scripts/" + program).toString(), "--version")
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    command.environment().put(variable, "-Xlog:gc -XX:+PrintFlagsFinal");
+
+    assertThat(command.start().waitFor()).isZero();
+    assertThat(out).content().startsWith(Path.of(program).getFileName() + " ").hasLineCount(1);
+    assertThat(err).content().contains("MaxHeapSize");
+  }
 }
