@@ -20,14 +20,15 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 
@@ -43,14 +44,18 @@ public final class FileStorage implements Storage {
   public static final String LOCK_FILE = "cluster.lock";
 
   /**
-   * The directories that this process has locked. A POSIX lock belongs to the whole process, and is
-   * lost when the process closes any descriptor of the file. So opening the lock file a second
-   * time, just to find it locked, would drop the first lock. That is why this must be static.
+   * Begins the names of the system properties for the directories that this process has locked. A
+   * POSIX lock belongs to the whole process, and is lost when the process closes any descriptor of
+   * the file. So opening the lock file a second time, just to find it locked, would drop the first
+   * lock. A static field would not prevent that, because each class loader has its own.
    */
-  private static final Set<Path> HELD = Collections.synchronizedSet(new HashSet<>());
+  private static final String HELD = "org.rale.locked.";
+
+  /** The lock files that this process holds through another path, such as a bind mount. */
+  private static final Queue<FileChannel> NEVER_CLOSED = new ConcurrentLinkedQueue<>();
 
   private final Path directory;
-  private final Path key;
+  private final String key;
   private final FileChannel lockChannel;
 
   /**
@@ -63,7 +68,7 @@ public final class FileStorage implements Storage {
   private final Map<String, GuardedFile> files = new HashMap<>();
 
   private FileStorage(
-      Path directory, Path key, FileChannel lockChannel, FileChannel directoryChannel) {
+      Path directory, String key, FileChannel lockChannel, FileChannel directoryChannel) {
     this.directory = directory;
     this.key = key;
     this.lockChannel = lockChannel;
@@ -106,9 +111,9 @@ public final class FileStorage implements Storage {
     } catch (IOException e) {
       throw failed("create directory", directory, e);
     }
-    Path key = directory.toRealPath();
+    String key = HELD + directory.toRealPath();
     Path lockFile = directory.resolve(LOCK_FILE);
-    if (!HELD.add(key)) {
+    if (System.setProperty(key, "true") != null) {
       throw ClusterDbException.locked(directory.toString(), lockFile.toString(), "this process");
     }
     FileChannel itself = null;
@@ -120,7 +125,7 @@ public final class FileStorage implements Storage {
       return new FileStorage(directory, key, channel, itself);
     } finally {
       if (!locked) {
-        HELD.remove(key);
+        System.clearProperty(key);
         if (itself != null) {
           itself.close();
         }
@@ -142,6 +147,7 @@ public final class FileStorage implements Storage {
       kept = true;
       return channel;
     } catch (OverlappingFileLockException e) {
+      kept = NEVER_CLOSED.add(channel);
       throw ClusterDbException.locked(
           directory.toString(), lockFile.toString(), "this process, through another path");
     } catch (IOException e) {
@@ -276,7 +282,7 @@ public final class FileStorage implements Storage {
     try (lockChannel) {
       directoryChannel.close();
     } finally {
-      HELD.remove(key);
+      System.clearProperty(key);
     }
   }
 

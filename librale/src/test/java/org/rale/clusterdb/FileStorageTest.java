@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.rale.clusterdb.Samples.NODE;
 
+import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -42,6 +47,28 @@ final class FileStorageTest {
       }
     }
     return contents;
+  }
+
+  @Test
+  void copyOfTheLibraryInAnotherClassLoaderLeavesTheLockAlone() throws Exception {
+    Path directory = temp.resolve("data");
+    List<URL> path = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      path.add(Path.of(entry).toUri().toURL());
+    }
+    try (FileStorage _ = FileStorage.open(directory);
+        URLClassLoader copy =
+            new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Method open = copy.loadClass(FileStorage.class.getName()).getMethod("open", Path.class);
+
+      assertThatThrownBy(() -> open.invoke(null, directory))
+          .cause()
+          .hasMessageContaining("is in use")
+          .satisfies(e ->
+              assertThat((String) e.getClass().getMethod("detail").invoke(e))
+                  .endsWith("by this process."));
+      assertThat(lockedForOthers(directory)).isTrue();
+    }
   }
 
   @Test
