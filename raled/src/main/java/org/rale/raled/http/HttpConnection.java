@@ -26,6 +26,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   /** gRPC's code, which etcd's JSON errors carry. */
   private static final int RESOURCE_EXHAUSTED = 8;
 
+  /** Patroni prints this reply, and then waits. */
+  private static final String NO_V2 =
+      "Not Found: raled serves etcd's v3 API, but not v2. Configure the client for v3; in Patroni's"
+          + " file, rename the section etcd to etcd3.\n";
+
   private final HttpPort port;
   private final PartialRequest partial;
   private final Deque<FullHttpRequest> waiting = new ArrayDeque<>();
@@ -75,7 +80,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     int query = uri.indexOf('?');
     Route route = port.routes.apply(query < 0 ? uri : uri.substring(0, query));
     if (route == null) {
-      answer.whole(HttpResponseStatus.NOT_FOUND, HttpResponder.TEXT, "Not Found\n");
+      answer.whole(
+          HttpResponseStatus.NOT_FOUND,
+          HttpResponder.TEXT,
+          uri.startsWith("/v2/") ? NO_V2 : "Not Found\n");
     } else if (!route.takes(request.method())) {
       answer.whole(
           HttpResponseStatus.METHOD_NOT_ALLOWED, HttpResponder.TEXT, "Method Not Allowed\n");

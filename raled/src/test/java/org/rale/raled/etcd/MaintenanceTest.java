@@ -26,6 +26,7 @@ import org.rale.raled.etcd.proto.SnapshotRequest;
 import org.rale.raled.etcd.proto.SnapshotResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /** Snapshots, alarms and health probes through etcd's API. */
@@ -122,6 +123,32 @@ class MaintenanceTest extends LiveNodeFixture {
             node.server.post(
                 "/v3/maintenance/alarm", "{\"action\":\"DEACTIVATE\",\"alarm\":\"NOSPACE\"}"))
         .startsWith("200 ");
+  }
+
+  @Test
+  void nospaceIsListedWhileEitherLimitIsReached() throws Exception {
+    for (List<String> fields :
+        List.of(
+            List.of("live_bytes", "max_size_bytes"),
+            List.of("memory_bytes", "memory_limit_bytes"))) {
+      Response full =
+          new Response.StatusReport(
+              fields.stream().map(name -> Response.Field.of(name, 1 << 20)).toList());
+      node.divert(Request.Status.class::isInstance, (_, _, reply) -> reply.accept(full));
+
+      assertThat(node.server.post("/v3/maintenance/alarm", "{}")).contains("NOSPACE");
+      assertThat(node.server.post("/v3/maintenance/alarm", "{\"alarm\":\"CORRUPT\"}"))
+          .doesNotContain("NOSPACE");
+    }
+    node.divertNothing();
+    assertThat(node.server.post("/v3/maintenance/alarm", "{}"))
+        .startsWith("200 ")
+        .doesNotContain("NOSPACE");
+  }
+
+  @Test
+  void clientOfTheV2ApiLearnsWhatToChange() throws Exception {
+    assertThat(node.server.post("/v2/machines", "")).startsWith("404 ").contains("etcd3");
   }
 
   @Test

@@ -25,6 +25,7 @@ import org.rale.raled.members.NodeReport;
 import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import org.rale.request.Room;
 
 /** etcd's Maintenance service: the state of this node, and operators' commands. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
@@ -72,18 +73,35 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return answer.build();
   }
 
-  /** There are no alarms to list or disarm. A client that raises one expects writes to stop. */
+  /**
+   * The alarm NOSPACE only describes the store, so it cannot be disarmed. A client that raises one
+   * expects writes to stop.
+   */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> call) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
         && request.getAlarm() != AlarmType.NONE) {
       call.onError(
           EtcdError.unimplemented(
-              "this cluster has no alarms: it refuses new data while max_size is reached, and takes"
-                  + " it again once there is room"));
+              "this cluster has no alarms that a client can raise: it refuses new data while"
+                  + " max_size is reached, and takes it again once there is room"));
+    } else if (request.getAction() == AlarmRequest.AlarmAction.GET
+        && request.getAlarm() != AlarmType.CORRUPT) {
+      ask(this::alarms, call);
     } else {
       EtcdNode.answer(AlarmResponse.newBuilder().setHeader(node.header()).build(), call);
     }
+  }
+
+  private AlarmResponse alarms(NodeReport report) {
+    ResponseHeader header = node.header();
+    AlarmResponse.Builder answer = AlarmResponse.newBuilder().setHeader(header);
+    if (Room.of(report.number("live_bytes"), report.number("max_size_bytes")) == Room.NONE
+        || Room.of(report.number("memory_bytes"), report.number("memory_limit_bytes"))
+            == Room.NONE) {
+      answer.addAlarmsBuilder().setMemberID(header.getMemberId()).setAlarm(AlarmType.NOSPACE);
+    }
+    return answer.build();
   }
 
   @Override
