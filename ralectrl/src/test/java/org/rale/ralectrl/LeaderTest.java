@@ -3,7 +3,10 @@ package org.rale.ralectrl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** LEADER: what it prints, and that its exit code is about the node that was asked. */
 class LeaderTest {
@@ -41,6 +44,34 @@ class LeaderTest {
       assertThat(run).isEqualTo(new Program.Run(11, run.bytes(), ""));
       assertThat(run.out()).isEqualTo("no leader term 5\n");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\"cluster_size\":0", "\"cluster_size\":3,\"state\":\"removed\""})
+  void serverInNoClusterAnswersOnlyIfNoMemberDoes(String fields) throws IOException {
+    String outside = "{\"status\":\"ok\",\"node_id\":7," + fields + "}";
+    String inside = "{\"status\":\"ok\",\"node_id\":1,\"cluster_size\":3}";
+    String nodes = "{\"status\":\"ok\",\"nodes\":[]}";
+    for (Map.Entry<String, String> each :
+        Map.of("STATUS", inside, "LEADER", leader(1), "LIST", nodes).entrySet()) {
+      try (FakeServer first = FakeServer.tcp(answering(outside, ""));
+          FakeServer second = FakeServer.tcp(answering(inside, each.getValue()))) {
+        new Program()
+            .run("-s", first.address() + "," + second.address(), each.getKey(), "-o", "json")
+            .printed(each.getValue() + "\n");
+        assertThat(first.requests()).hasSize(1);
+      }
+    }
+    try (FakeServer first = FakeServer.tcp(answering(outside, ""));
+        FakeServer second = FakeServer.tcp(answering(outside.replace("7", "8"), ""))) {
+      new Program()
+          .run("-s", first.address() + "," + second.address(), "STATUS", "-o", "json")
+          .printed(outside + "\n");
+    }
+  }
+
+  private static FakeServer.Conduct answering(String status, String other) {
+    return peer -> peer.write((peer.read().contains("STATUS") ? status : other) + "\n");
   }
 
   @Test

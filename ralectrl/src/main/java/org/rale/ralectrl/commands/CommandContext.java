@@ -16,6 +16,7 @@ import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.ConnectionSecurity;
 import org.rale.client.connection.ServerAddress;
 import org.rale.client.connection.ServerReply;
+import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;
 import org.rale.client.syntax.ParsedArguments;
@@ -184,6 +185,37 @@ public record CommandContext(
     } catch (Failure e) {
       // JOIN takes its servers from the token.
       throw command instanceof JoinCommand ? e : ServerSelection.explained(e, options, environment);
+    }
+  }
+
+  /** Shows one server's own view of the cluster. */
+  interface View {
+    /**
+     * @param node asks only that server
+     */
+    void show(ServerReply status, ClusterClient node) throws Failure, IOException;
+  }
+
+  /**
+   * Chooses the server for STATUS, LIST and LEADER, by {@link ClusterClient#member}. If that server
+   * stops meanwhile, another is chosen.
+   */
+  void showView(View view) throws Failure, IOException {
+    List<ServerAddress> left = new ArrayList<>(servers());
+    Duration limit = timeout(REQUEST_TIMEOUT);
+    while (true) {
+      ClusterClient.Member member = new ClusterClient(left, access, limit).member();
+      Duration share = limit.dividedBy(left.size());
+      try {
+        view.show(member.status(), new ClusterClient(List.of(member.server()), access, share));
+        return;
+      } catch (Failure e) {
+        left.remove(member.server());
+        limit = limit.minus(share);
+        if (left.isEmpty() || e.exitCode() != ExitCode.UNAVAILABLE) {
+          throw e;
+        }
+      }
     }
   }
 

@@ -1,10 +1,8 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.rale.client.connection.ClusterClient;
-import org.rale.client.connection.ServerAddress;
 import org.rale.client.connection.ServerReply;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
@@ -34,18 +32,7 @@ final class LeaderCommand implements Subcommand {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    List<ServerAddress> servers = context.servers();
-    Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT).dividedBy(servers.size());
-    for (int index = 0; ; index++) {
-      try {
-        show(new ClusterClient(List.of(servers.get(index)), context.access(), each), context);
-        return;
-      } catch (Failure e) {
-        if (index == servers.size() - 1 || e.exitCode() != ExitCode.UNAVAILABLE) {
-          throw e;
-        }
-      }
-    }
+    context.showView((status, node) -> show(status.as(Response.StatusReport.class), node, context));
   }
 
   @Override
@@ -53,9 +40,9 @@ final class LeaderCommand implements Subcommand {
     return exitCode;
   }
 
-  /** Asks one node for its own id and for the leader, and compares them. */
-  private void show(ClusterClient node, CommandContext context) throws Failure, IOException {
-    Response.StatusReport status = node.ask(new Request.Status()).as(Response.StatusReport.class);
+  /** Asks one node for the leader, and compares that with its own id. */
+  private void show(Response.StatusReport status, ClusterClient node, CommandContext context)
+      throws Failure, IOException {
     ServerReply reply = node.ask(new Request.WatchLeader());
     Response.Leader leader = reply.as(Response.Leader.class);
     boolean itself = Integer.toString(leader.leaderId()).equals(status.text("node_id"));

@@ -39,9 +39,7 @@ final class ListCommand implements Subcommand {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    context.show(
-        new Request.ListNodes(),
-        Response.Nodes.class,
+    CommandContext.Text<Response.Nodes> text =
         reply -> {
           context
               .output()
@@ -54,6 +52,12 @@ final class ListCommand implements Subcommand {
                 .output()
                 .note("this node is in no cluster yet; ralectrl HELP ADD explains how to add it");
           }
-        });
+        };
+    if (context.servers().size() == 1) {
+      context.show(new Request.ListNodes(), Response.Nodes.class, text);
+    } else {
+      context.showView(
+          (_, node) -> context.show(node.ask(new Request.ListNodes()), Response.Nodes.class, text));
+    }
   }
 }

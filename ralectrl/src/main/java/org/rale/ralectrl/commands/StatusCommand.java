@@ -8,7 +8,6 @@ import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ParsedArguments;
 import org.rale.client.syntax.Syntax;
-import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class StatusCommand implements Subcommand {
@@ -50,7 +49,7 @@ final class StatusCommand implements Subcommand {
           }
         };
     if (!arguments.has(CHECK) && !arguments.has(WAIT)) {
-      context.show(new Request.Status(), Response.StatusReport.class, text);
+      context.showView((status, _) -> context.show(status, Response.StatusReport.class, text));
       return;
     }
     ServerReply reply =

@@ -80,6 +80,30 @@ public final class ClusterClient {
     return new Call(request, limit).run();
   }
 
+  /** A server, and its reply to STATUS. */
+  public record Member(ServerAddress server, ServerReply status) {}
+
+  /**
+   * Returns the first of the given servers that answers and is in a cluster, or else the first that
+   * answers. It asks no server that another recommends.
+   *
+   * @throws Failure if none answers
+   */
+  public Member member() throws Failure {
+    Call call = new Call(new Request.Status(), timeout);
+    call.seeksMember = true;
+    ServerReply status = call.run();
+    return call.outsider != null && isInNoCluster(status)
+        ? call.outsider
+        : new Member(call.servers.current(), status);
+  }
+
+  /** Returns whether a reply to STATUS comes from a node that awaits its ADD, or was removed. */
+  private static boolean isInNoCluster(ServerReply reply) {
+    return reply.response() instanceof Response.StatusReport status
+        && (status.number("cluster_size") <= 0 || "removed".equals(status.text("state")));
+  }
+
   /** One request with all its attempts. */
   private final class Call implements ServerRing.Attempt<ServerAddress, ServerReply> {
     private final ServerRing<ServerAddress> servers = new ServerRing<>(addresses);
@@ -89,6 +113,10 @@ public final class ClusterClient {
     private Request next;
     private boolean anotherPass = true;
     private int pass;
+    private boolean seeksMember;
+
+    /** The first server that {@link #seeksMember} has passed over. */
+    private @Nullable Member outsider;
 
     Call(Request request, Duration limit) {
       deadline = Deadline.in(limit);
@@ -104,6 +132,8 @@ public final class ClusterClient {
         if (reply != null) {
           addresses = servers.fromCurrent();
           return successOf(log, servers.current(), reply);
+        } else if (outsider != null) {
+          return outsider.status();
         }
       }
       throw log.failure();
@@ -118,11 +148,14 @@ public final class ClusterClient {
       Attempt attempt = attempt(server, part, /* hasChoice= */ pass == 0 && remaining > 1);
       ServerReply reply = attempt.reply();
       if (reply != null) {
-        if (!shouldTryNextServer(reply, rule)) {
+        if (seeksMember && isInNoCluster(reply)) {
+          outsider = outsider == null ? new Member(server, reply) : outsider;
+          return null;
+        } else if (!shouldTryNextServer(reply, rule)) {
           return reply;
         }
         log.refused(server, reply);
-        servers.addAll(reply.recommended());
+        servers.addAll(seeksMember ? List.of() : reply.recommended());
       } else if (attempt.sent()) {
         log.noReply(server, Objects.requireNonNull(attempt.error()));
         if (rule == RetryRule.NEVER) {
