@@ -23,6 +23,7 @@ import org.rale.pg.admin.Orders;
 import org.rale.pg.admin.SiteRefusal;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
+import org.rale.pg.server.configuration.InitialRules;
 
 /** The steps of restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
 record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
@@ -111,7 +112,8 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     }
   }
 
-  void restore(ClusterState state, ClientSettings settings) throws Failure, InterruptedException {
+  void restore(ClusterState state, CommandContext context) throws Failure, InterruptedException {
+    ClientSettings settings = context.settings();
     Optional<Instant> target =
         RestoreTarget.of(dialog, admin.serverSettings(state), state, server(settings));
     StoredPolicy inStore = StoredPolicy.read(admin);
@@ -153,6 +155,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
         "Restore the database?", leader, repetition.notice(admin.history(), Instant.now()), plan)) {
       return;
     }
+    if (!keepsSettings && !found.system().equals(state.system())) {
+      withdrawInitialRules(context);
+    }
     try (Orders orders = new Orders(admin, dialog::warn)) {
       CutoverControl control = new CutoverControl(orders);
       long reserved = control.reserveTimeline(found.highest());
@@ -173,6 +178,33 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       dialog.warn(
           "backups are not enabled here: run rale-pg backup enable with an unused --stanza or, if"
               + " the original cluster is permanently gone, with --force");
+    }
+  }
+
+  /** The rules with which the set-up has created an empty database must yield to the backup's. */
+  private void withdrawInitialRules(CommandContext context) throws Failure, InterruptedException {
+    if (!InitialRules.are(admin.configuration().current().version().effective().rules())) {
+      return;
+    }
+    Terminal terminal = dialog.terminal;
+    try {
+      new ConfigActions(
+              new ParsedCommand(
+                  "config",
+                  context.settings().file(),
+                  Map.of(CommonOptions.YES.name(), "true", CommonOptions.FORCE.name(), "true"),
+                  List.of("unshare-rules")),
+              new Terminal(terminal.in(), terminal.err(), terminal.err()),
+              context.settings(),
+              context,
+              ConfigCompletion.Overrides.WARN)
+          .run(admin);
+      dialog.warn(
+          "the access rules are no longer shared, so that the backup's take effect: after the"
+              + " restore, run rale-pg config import-rules on the primary");
+    } catch (Failure e) {
+      // The agents keep the backup's rules anyway, and check then asks what to do.
+      dialog.warn("could not stop sharing the access rules: " + e.sentence());
     }
   }
 

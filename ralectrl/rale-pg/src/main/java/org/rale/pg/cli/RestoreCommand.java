@@ -85,6 +85,6 @@ final class RestoreCommand extends OperationCommand {
   void operate(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
     CutoverDialog cutover = new CutoverDialog(dialog, admin, context.settings().cluster());
-    cutover.run(state -> cutover.restore(state, context.settings()));
+    cutover.run(state -> cutover.restore(state, context));
   }
 }
