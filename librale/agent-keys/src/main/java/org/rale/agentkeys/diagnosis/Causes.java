@@ -190,7 +190,10 @@ public final class Causes {
           member == null
               ? problem.summary()
               : server + " is out of service (" + ServerSummary.of(member, state).state() + ")";
-      case STANDBY_NOT_STREAMING -> server + ": no WAL arrives from the primary";
+      case STANDBY_NOT_STREAMING ->
+          member != null && member.isCutOff()
+              ? problem.summary()
+              : server + ": no WAL arrives from the primary";
       default -> problem.summary();
     };
   }

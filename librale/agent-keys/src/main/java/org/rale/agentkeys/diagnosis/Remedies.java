@@ -146,7 +146,10 @@ record Remedies(ClusterState state, StoreNodes store) {
                       + ", and whether a long query holds up replay:",
                   psql(problem, "table pg_stat_activity"));
           case STANDBY_NOT_STREAMING ->
-              Step.of("PostgreSQL's log" + there + " has the reason:", SERVER_LOG);
+              // PostgreSQL has not tried to connect while it waits for its delay.
+              isCutOff(problem.subject())
+                  ? Step.of(hint.isEmpty() ? "Correct that before its delay has passed." : hint)
+                  : Step.of("PostgreSQL's log" + there + " has the reason:", SERVER_LOG);
           case STANDBY_NOT_RUNNING,
               PRIMARY_NOT_WRITABLE,
               WAITING_FOR_REPLAY,
@@ -179,6 +182,11 @@ record Remedies(ClusterState state, StoreNodes store) {
                   ? Step.of("The agent's log" + there + " has more:", AGENT_LOG)
                   : Step.of(hint);
         });
+  }
+
+  private boolean isCutOff(String server) {
+    AgentReport member = state.member(server);
+    return member != null && member.isCutOff();
   }
 
   private String psql(Problem problem, String statement) {
