@@ -68,7 +68,7 @@ class RoutineIT {
     assertThat(paused.get("lag_seconds").asLong()).isPositive();
     assertThat(paused.get("replay_paused")).hasToString("true");
     assertThat(paused.get("pending_restart")).hasToString("[\"max_files_per_process\"]");
-    assertThat(status.at("/differs/work_mem/" + standby).asString()).isEqualTo("7168kB");
+    assertThat(status.at("/differs/work_mem/" + standby).asString()).isEqualTo("7MB");
 
     // After a RESET, PostgreSQL would still report the restart as pending.
     standby.sql(
