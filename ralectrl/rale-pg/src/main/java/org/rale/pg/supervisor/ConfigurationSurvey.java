@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +28,7 @@ import org.rale.pg.server.session.SqlSession;
 
 /**
  * Keeps the report on the configuration of one run of PostgreSQL up to date. The poll thread calls
- * it, and the files are read in the background.
+ * it, and another thread reads the files, which may be large.
  */
 final class ConfigurationSurvey {
   /** A change that is meant for all servers usually reaches the others within this time. */
@@ -38,14 +37,14 @@ final class ConfigurationSurvey {
   private static final Pattern HASH = Pattern.compile("(?<!\\S)(\\S+)=#\\d+");
 
   private final Host host;
-  private final Executor background;
+  private final Thread.Builder threads = Thread.ofPlatform().daemon().name("configuration-survey");
   private final Interval interval = new Interval(2000);
   private final AtomicBoolean busy = new AtomicBoolean();
   private @Nullable Answers answers;
   private List<Object> surveyed = List.of();
   private volatile Texts texts = new Texts("", "");
 
-  // Only the background task uses these.
+  // Only the reading thread uses these.
   private final Interval keyInterval = new Interval(60_000);
   private @Nullable Digests digests;
   private @Nullable EffectiveReader reader;
@@ -57,9 +56,8 @@ final class ConfigurationSurvey {
   /** The values of {@code settings/NAME} and of its details; empty until they are known. */
   record Texts(String summary, String details) {}
 
-  ConfigurationSurvey(Host host, Executor background) {
+  ConfigurationSurvey(Host host) {
     this.host = host;
-    this.background = background;
   }
 
   Texts texts() {
@@ -87,7 +85,7 @@ final class ConfigurationSurvey {
     if (interval.due() || !now.equals(surveyed)) {
       surveyed = now;
       busy.set(true);
-      background.execute(() -> {
+      threads.start(() -> {
         try {
           texts = survey(latest, plainHashes, agents);
         } finally {
