@@ -2,6 +2,7 @@ package org.rale.agentkeys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,23 @@ final class SharedSettingsTest {
       })
   void otherValuesAreUnreadable(String text) {
     assertThat(SharedSettings.of(States.of("agent-settings=" + text))).isNull();
+  }
+
+  @Test
+  void hintNamesTheCommandOnlyIfEveryAgentObeys() {
+    String obeys =
+        "="
+            + States.details(
+                Inventory.NONE.withSharing(new SharedSettings.Report(0, Map.of(), List.of())));
+
+    assertThat(SharedSettings.areObeyed(States.healthy("detail/node/pg1" + obeys))).isFalse();
+    assertThat(
+            SharedSettings.areObeyed(
+                States.healthy("detail/node/pg1" + obeys, "detail/node/pg2" + obeys)))
+        .isTrue();
+    assertThat(SharedSettings.howToSet(true, "stand_in", "off"))
+        .isEqualTo("run rale-pg config set stand_in=off");
+    assertThat(SharedSettings.howToSet(false, "stand_in", "off")).contains("rale-pg.conf");
   }
 
   @Test

@@ -76,6 +76,7 @@ final class SettingsChangeReviewTest {
     };
 
     assertThat(check("stall_timeout=2s", agents)).isEmpty();
+    assertThat(check("pause_tolerance=4s", agents)).isEmpty();
     assertThatThrownBy(() -> check("pause_tolerance=9s", agents)).hasMessageStartingWith("pg2: ");
   }
 
@@ -100,6 +101,8 @@ final class SettingsChangeReviewTest {
     assertThat(check("stand_in=off", agent("pg1", FAST), "node/pg2")).isEmpty();
     assertThatThrownBy(
             () -> check("synchronous_mode=strict", agent("pg1", FAST), agent("pg2", FAST), STOPPED))
+        .hasMessageContaining("every commit would wait");
+    assertThatThrownBy(() -> check("synchronous_mode=strict", agent("pg1", FAST), "node/pg2"))
         .hasMessageContaining("every commit would wait");
     share("synchronous_mode=strict");
     assertThat(check("stand_in=off", agent("pg1", FAST), "node/pg2")).isEmpty();

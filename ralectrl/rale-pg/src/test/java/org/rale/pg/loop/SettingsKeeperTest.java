@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,6 +136,30 @@ final class SettingsKeeperTest {
     assertThat(reload(keeper, "failover = fast").message())
         .contains("the shared synchronous_mode cannot be used");
     assertThat(keeper.get().policy().mode()).isEqualTo(Policy.Mode.OFF);
+  }
+
+  @Test
+  void reviewSeesTheSharedValuesAndCanRefuse() throws Exception {
+    SettingsKeeper keeper = start();
+    share(keeper, "synchronous_mode=strict");
+    write("may_lead = off");
+
+    assertThat(keeper.reload(next -> Optional.of(next.policy().mode().word()), _ -> {}).message())
+        .endsWith("refused: strict");
+    assertThat(keeper.get().policy().mayLead()).isTrue();
+  }
+
+  @Test
+  void sharedWarningsMustNotDisplaceTheFilesFromTheReport() throws Exception {
+    String many =
+        IntStream.range(0, 60)
+            .mapToObj(each -> "slot_stalled:slot" + each)
+            .collect(Collectors.joining(","));
+    SettingsKeeper keeper = start("accepted_warnings = " + many);
+
+    assertThat(share(keeper, "stand_in=off").sharingReport().unused()).isEmpty();
+    assertThat(share(keeper, "accepted_warnings=bad_pages").sharingReport().unused())
+        .containsExactly("accepted_warnings");
   }
 
   @Test
