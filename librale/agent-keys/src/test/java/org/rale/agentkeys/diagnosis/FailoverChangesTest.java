@@ -56,7 +56,7 @@ final class FailoverChangesTest {
 
     List<String> keys() {
       return List.of(
-          "settings/" + name + "=pg_hba.conf=#1",
+          "settings/" + name + "=ssl=on pg_hba.conf=#1",
           "detail/settings/%s=%s"
               .formatted(
                   name,
