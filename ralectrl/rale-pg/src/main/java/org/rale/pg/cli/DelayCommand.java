@@ -3,6 +3,7 @@ package org.rale.pg.cli;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.rale.agentkeys.Phrases;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
@@ -24,7 +25,8 @@ final class DelayCommand extends ChangeCommand {
         List.of("rale-pg delay TIME", "rale-pg delay " + RESET),
         List.of(
             "Override this standby's delay, however that was set. With 0, the standby replays all"
-                + " its WAL at once, which cannot be undone. Run it on that standby."),
+                + " its WAL at once, which cannot be undone. So the command asks before it shortens"
+                + " a delay. Run it on that standby."),
         new Syntax.Positions("TIME", "Such as 0 or 30min; reset returns to the configured delay."),
         List.of(CommonOptions.YES, CommonOptions.OUTPUT));
   }
@@ -45,11 +47,25 @@ final class DelayCommand extends ChangeCommand {
         : OptionalLong.of(ValueParser.parse("the delay", text, Setting.APPLY_DELAY.kind()));
   }
 
+  private static void confirm(Dialog dialog, String node, long fromMs, long toMs) throws Failure {
+    dialog.confirm(
+        "Shorten the delay?",
+        List.of(
+            "%s has a delay of %s, and will have %s."
+                .formatted(
+                    node,
+                    Phrases.duration(fromMs),
+                    toMs == 0 ? "none" : "one of " + Phrases.duration(toMs)),
+            "It will replay %s at once, which cannot be undone."
+                .formatted(toMs == 0 ? "all its WAL" : "the older commits")));
+  }
+
   @Override
   void change(Dialog dialog, CommandContext context, ClusterAdmin admin) throws Failure {
     Settings local = Settings.read(context.settings().serverFile());
     OptionalLong ms = delayMs(context.arguments());
-    Optional<String> before = DelayOverride.run(local, ms);
+    Optional<String> before =
+        DelayOverride.run(local, ms, (fromMs, toMs) -> confirm(dialog, local.node(), fromMs, toMs));
     dialog
         .json
         .field("changed", ms.isPresent() || before.isPresent())

@@ -25,9 +25,23 @@ public final class ApplyDelay {
    */
   public static boolean keep(Host host, boolean standby) throws IOException {
     long ms = standby ? host.settings().applyDelayMs() : 0;
-    String wanted = ms == 0 ? "" : ms + "ms";
+    String wanted = ms == 0 ? "" : ownValue(ms);
     AutoConf conf = host.data().autoConf();
-    return !conf.require(NAME).equals(wanted) && conf.manage(Map.of(NAME, wanted));
+    if (!conf.require(NAME).equals(wanted)) {
+      return conf.manage(Map.of(NAME, wanted));
+    }
+    if (ms != 0) {
+      conf.adopt(NAME, wanted);
+    }
+    return false;
+  }
+
+  /**
+   * Returns apply_delay as the agent writes it. The agent takes that very text for its own, whoever
+   * has set it. So one ALTER SYSTEM ends an override, with no moment without a delay.
+   */
+  public static String ownValue(long ms) {
+    return ms + "ms";
   }
 
   /** Returns the value that ALTER SYSTEM has set, if any. It has a unit unless it is 0. */

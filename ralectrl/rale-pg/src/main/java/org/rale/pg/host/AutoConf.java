@@ -154,6 +154,14 @@ public final class AutoConf {
     });
   }
 
+  /** Treats a setting as if {@link #manage} had set it, provided that it has this value. */
+  synchronized void adopt(String name, String value) throws IOException {
+    if (!require(NOTE + name).replace("|", "").equals(value)) {
+      writer.edit(
+          text -> value.equals(valueIn(text, name)) ? with(text, NOTE + name, value) : text);
+    }
+  }
+
   private static String managing(String text, String name, String value) {
     String users = usersValue(text, name);
     if (value.isEmpty() || (users != null && !users.isEmpty())) {

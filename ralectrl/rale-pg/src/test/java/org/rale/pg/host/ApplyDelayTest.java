@@ -57,6 +57,17 @@ class ApplyDelayTest {
   }
 
   @Test
+  void overrideEndsWhenAlterSystemSetsTheAgentsOwnValue() throws Exception {
+    conf.set(ApplyDelay.NAME, "7200000");
+    ApplyDelay.keep(host, true);
+    conf.set(ApplyDelay.NAME, ApplyDelay.ownValue(3_600_000));
+    ApplyDelay.keep(host, true);
+
+    assertThat(ApplyDelay.warning(host)).isEmpty();
+    assertThat(conf.isManaged(ApplyDelay.NAME)).isTrue();
+  }
+
+  @Test
   void primarysAlterSystemDoesNotOverrideTheDelayOfAClone() throws Exception {
     conf.set(ApplyDelay.NAME, "0");
     ApplyDelay.dropInherited(host, host.data().path());
