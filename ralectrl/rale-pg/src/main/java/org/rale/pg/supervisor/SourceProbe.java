@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.host.ControlFile;
@@ -13,7 +14,9 @@ import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Runner;
 import org.rale.pg.host.WalDirectory;
+import org.rale.pg.host.WalReader;
 import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.server.session.Logins;
 import org.rale.pg.server.session.Source;
 
@@ -73,11 +76,7 @@ final class SourceProbe {
       // A WAL receiver does not count towards max_connections either.
       Source server = new Source(host, new Runner(host), primary);
       server.tryReplicationLogin();
-      return lacksWal(server)
-          ? cutOff(
-              "the primary has removed WAL that it will need",
-              "run rale-pg reinit there; to prevent this, see slot_size")
-          : null;
+      return obstacleInWal(server);
     } catch (IOException e) {
       return cutOff(OperationException.of(e).text(), "");
     } catch (OperationException e) {
@@ -85,18 +84,51 @@ final class SourceProbe {
     }
   }
 
-  /** Returns false if that can't be told, or if the archive may have the WAL. */
-  private boolean lacksWal(Source server) {
+  private @Nullable Problem obstacleInWal(Source server) {
     try {
-      long oldest = server.inspect().oldest();
-      WalDirectory wal = new WalDirectory(host.data().file("pg_wal"));
-      // The scan finds the beginning of the last page.
-      ControlFile control = host.data().control();
-      return wal.scanWhileRunning(control).end().lsn() + control.pageSize() < oldest
-          && host.configured("restore_command", "").isEmpty();
+      Source.Facts facts = server.inspect();
+      return obstacleInWal(facts.wal(), facts.oldest());
     } catch (IOException | OperationException e) {
-      return false;
+      // What can't be told is no reason for a warning.
+      return null;
     }
+  }
+
+  /**
+   * @param oldest the LSN at which the primary's pg_wal begins
+   */
+  @Nullable Problem obstacleInWal(Wal primary, long oldest) throws IOException, OperationException {
+    WalDirectory directory = new WalDirectory(host.data().file("pg_wal"));
+    ControlFile control = host.data().control();
+    Wal own = directory.scanWhileRunning(control);
+    Position fork = own.forkFrom(primary);
+    if (!fork.equals(Position.ZERO)
+        && fork.lsn() != Long.MAX_VALUE
+        && hasRecordFrom(fork.lsn(), new WalReader(directory, control, own, fork.lsn()), control)) {
+      return cutOff(
+          "it has WAL beyond " + fork + " that the primary lacks",
+          "once it has replayed that WAL, it will be rewound, and lose its earlier state; save what"
+              + " you need from it, and then run rale-pg reinit there");
+    }
+    // The scan finds the beginning of the last page. The archive may have what the primary lacks.
+    if (own.end().lsn() + control.pageSize() < oldest
+        && host.configured("restore_command", "").isEmpty()) {
+      return cutOff(
+          "the primary has removed WAL that it will need",
+          "run rale-pg reinit there; to prevent this, see slot_size");
+    }
+    return null;
+  }
+
+  /** Only a complete record counts, because a standby never replays a part of one. */
+  private static boolean hasRecordFrom(long lsn, WalReader reader, ControlFile control)
+      throws IOException {
+    // The WAL before the last restartpoint may be gone.
+    if (control.checkpoint() >= lsn) {
+      return true;
+    }
+    var _ = reader.advance(1);
+    return reader.end().lsn() > lsn;
   }
 
   private static Problem cutOff(String reason, String hint) {
