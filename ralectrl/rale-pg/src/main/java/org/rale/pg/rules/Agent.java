@@ -240,18 +240,15 @@ public final class Agent {
         RoleStatus.Sync.of(seen.cluster(), seen.node(), freshness.knowsSync(seen)),
         seen.position(),
         replayed,
-        standby == null ? 0 : lagBytes(replayed),
+        standby == null ? 0 : lagBytes(standby),
         !seen.report().notes().pendingRestart().isEmpty(),
         seen.data().wal().forks());
   }
 
-  private long lagBytes(long replayed) {
-    if (sites.isLagUnknown(seen) || !freshness.knowsLag(seen)) {
-      return RoleStatus.UNKNOWN_LAG;
-    }
-    // Without the store, only the stream shows how far the primary is.
-    long received = seen.fresh() ? 0 : seen.position().lsn();
-    return Math.max(0, Math.max(received, sites.primaryPosition(seen).lsn()) - replayed);
+  private long lagBytes(Server.Standby standby) {
+    return sites.isLagUnknown(seen)
+        ? RoleStatus.UNKNOWN_LAG
+        : freshness.lagBytes(seen, standby, sites.primaryPosition(seen).lsn());
   }
 
   /**

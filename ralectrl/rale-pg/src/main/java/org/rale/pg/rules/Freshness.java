@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.cycle.Observation.LONG_AGO;
 
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
@@ -32,6 +33,9 @@ final class Freshness {
 
   private Position position = Position.ZERO;
 
+  /** When replay last waited for recovery_min_apply_delay. */
+  private long delayedAt = LONG_AGO;
+
   /** Returns for how long a standby stays synchronous after the last news of the store. */
   static long promiseMs(Policy policy) {
     return FAILOVER_MS + policy.pauseToleranceMs();
@@ -60,6 +64,9 @@ final class Freshness {
       followsUntil = seen.reportedAt() + ttlMs + (fast ? 0 : FAILOVER_MS);
     }
     position = seen.position();
+    if (standby.replay() == Server.Replay.DELAYED) {
+      delayedAt = seen.reportedAt();
+    }
     if (standby.streaming()) {
       primaryAt = seen.reportedAt() - standby.sourceSilentMs();
     }
@@ -79,14 +86,32 @@ final class Freshness {
         && (seen.since(storeAt) < promiseMs(seen.policy()) || seen.now() < quietUntil);
   }
 
-  /** Returns whether the primary's position, as last heard, can still be believed. */
-  boolean knowsLag(Observation seen) {
-    // A delayed standby that waits has not asked for WAL, so its lack of a stream means nothing.
-    boolean waits =
-        seen.server() instanceof Server.Standby standby
-            && standby.replay() == Server.Replay.DELAYED
-            && seen.cluster().hasPrimary();
-    return (waits || seen.now() < followsUntil)
-        && seen.since(Math.max(storeAt, primaryAt)) < seen.policy().ttlMs();
+  /**
+   * Returns how far the standby is behind the primary, apart from what its delay explains; {@link
+   * RoleStatus#UNKNOWN_LAG} if the primary's position, as last heard, can no longer be believed.
+   */
+  long lagBytes(Observation seen, Server.Standby standby, long primaryLsn) {
+    long ttlMs = seen.policy().ttlMs();
+    // Between two waits, it replays for a moment.
+    boolean onTime = standby.delayed() && delayedAt > seen.reportedAt() - ttlMs;
+    // It has not asked for WAL yet, so its lack of a stream means nothing.
+    boolean waits = onTime && !standby.streaming() && seen.cluster().hasPrimary();
+    if (isCutOff(seen)
+        || (!waits && seen.now() >= followsUntil)
+        || seen.since(Math.max(storeAt, primaryAt)) >= ttlMs) {
+      return RoleStatus.UNKNOWN_LAG;
+    } else if (waits) {
+      return 0;
+    }
+    long received = seen.position().lsn();
+    // Without the store, only the stream shows how far the primary is.
+    long end = seen.fresh() ? primaryLsn : Math.max(received, primaryLsn);
+    return Math.max(0, end - (onTime ? received : standby.replayed()));
+  }
+
+  /** Only a delayed standby has this warning of its own agent. */
+  private static boolean isCutOff(Observation seen) {
+    return seen.report().notes().warnings().stream()
+        .anyMatch(each -> each.code() == ProblemCode.STANDBY_NOT_STREAMING);
   }
 }

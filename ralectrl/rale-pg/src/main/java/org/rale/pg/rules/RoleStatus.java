@@ -18,8 +18,9 @@ import org.rale.pg.rules.model.Policy;
  * @param barred whether a standby is to get no reads; see {@link AgentReport#barred} and {@link
  *     AgentReport#servesReads}
  * @param replayed the end of a standby's replayed WAL, in bytes
- * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed;
- *     {@link #UNKNOWN_LAG} if it has not heard of a primary lately
+ * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed,
+ *     apart from what a delay explains; {@link #UNKNOWN_LAG} if it has not heard of a primary
+ *     lately
  * @param forks see {@code Wal}
  */
 public record RoleStatus(
@@ -94,7 +95,8 @@ public record RoleStatus(
     boolean standby = !armed && self.isHotStandby();
     long lag =
         self.streaming() && ageMs < policy.ttlMs()
-            ? Math.max(0, cluster.position().lsn() - self.replayed())
+            ? Math.max(
+                0, cluster.position().lsn() - (self.delayed() ? self.lsn() : self.replayed()))
             : UNKNOWN_LAG;
     return new RoleStatus(
         armed && (self.acceptsWrites() || self.state() == AgentReport.State.BUSY),
