@@ -15,6 +15,7 @@ import org.rale.agentkeys.Update;
 import org.rale.agentkeys.diagnosis.Successors;
 import org.rale.client.output.Failure;
 import org.rale.pg.rules.lock.LockUpdates;
+import org.rale.pg.rules.model.Policy;
 
 /**
  * The promotion of a standby that may lack commits, or of a server whose WAL was reset.
@@ -64,7 +65,7 @@ public record ForcedFailover(ClusterState state, AgentReport target) {
     }
     if (!target.mayLead()) {
       throw Failure.failed(
-          name + " has may_lead = off", "Change that, and run rale-pg reload there.");
+          name + " has may_lead = off", "On " + name + ", " + Policy.TO_LET_LEAD + ".");
     }
     return target;
   }

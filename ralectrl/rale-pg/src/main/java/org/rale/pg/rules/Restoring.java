@@ -24,6 +24,7 @@ import org.rale.pg.rules.lock.Criterion;
 import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.repair.Grant;
 import org.rale.pg.rules.repair.StandbyRecovery;
@@ -309,7 +310,10 @@ final class Restoring implements AgentRole {
       out.report(
           ProblemCode.STORE_RESTORE_BLOCKED,
           OUTDATED + "and no server that may lead has the WAL up to " + needed,
-          "turn may_lead on for a server that has it, or accept the loss with " + command);
+          "on a server that has it, "
+              + Policy.TO_LET_LEAD
+              + "; or accept the loss with "
+              + command);
     } else if (best.name().equals(seen.node()) && !needed.isAfter(own)) {
       out.info("of all servers, this one has the most WAL: up to " + own);
       out.write(

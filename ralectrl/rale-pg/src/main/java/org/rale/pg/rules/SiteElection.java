@@ -24,6 +24,7 @@ import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Job;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.repair.StandbyRecovery;
 import org.rale.pg.rules.sites.Sites;
@@ -204,7 +205,7 @@ final class SiteElection {
         out.report(
             ProblemCode.MAY_LEAD_OFF,
             "the site was promoted, but may_lead is off here",
-            "start another server, or turn may_lead on");
+            "start another server, or " + Policy.TO_LET_LEAD);
       }
       return;
     }

@@ -27,6 +27,17 @@ final class ForcedFailoverTest {
         .hasMessageContaining("pg1 is not a running standby");
   }
 
+  @Test
+  void hintForAServerThatMayNotLeadCoversItsDelay() {
+    ClusterState state = States.healthy("primary", States.STANDBY + " lead=off delayed=1");
+
+    assertThatThrownBy(() -> ForcedFailover.plan(state, "pg2"))
+        .isInstanceOfSatisfying(
+            Failure.class,
+            refusal ->
+                assertThat(refusal.hint()).contains("may_lead = on", "remove any apply_delay"));
+  }
+
   private static ClusterState withStoppedPrimary(ProblemCode code) {
     return States.healthy(
         "primary",

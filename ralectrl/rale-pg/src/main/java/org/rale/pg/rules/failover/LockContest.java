@@ -18,6 +18,7 @@ import org.rale.pg.rules.lock.Eligibility;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.lock.PrimaryLock;
 import org.rale.pg.rules.model.Data;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.sites.Sites;
 
 /** Decides whose turn it is when the lock is free, and takes the lock. */
@@ -165,7 +166,7 @@ public final class LockContest {
       out.report(
           ProblemCode.MAY_LEAD_OFF,
           "there is no primary, and may_lead is off here",
-          "start another server, or turn may_lead on");
+          "start another server, or " + Policy.TO_LET_LEAD);
       return;
     }
     Optional<Problem> bar = CollationBar.obstacle(seen);

@@ -37,6 +37,10 @@ public record Policy(
     boolean waitsForOtherSite,
     long cautiousToleranceMs) {
 
+  /** For hints. A reload refuses may_lead beside apply_delay. */
+  public static final String TO_LET_LEAD =
+      "set may_lead = on, remove any apply_delay, and run rale-pg reload";
+
   /** What an unset pause_tolerance means while a failover would destroy nothing. */
   public static final long SHORTEST_TOLERANCE_MS = 300;
 
