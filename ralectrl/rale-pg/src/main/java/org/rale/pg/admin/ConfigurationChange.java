@@ -135,6 +135,18 @@ public final class ConfigurationChange {
   }
 
   /**
+   * Fails if a change would build on rules that the store has only because it was restored. The
+   * servers could not tell it from a wish to have a removed rule back.
+   */
+  public void requireCurrentRules() throws Failure {
+    if (isStoreBehind()) {
+      throw Failure.failed(
+          "the rules were not changed, because the store has lost a later version",
+          "Run rale-pg config import on a server whose files are right, and try again.");
+    }
+  }
+
+  /**
    * Has the servers test the version, and makes it the current one unless this is a dry run.
    *
    * @param imported whether the version was taken from a server's files

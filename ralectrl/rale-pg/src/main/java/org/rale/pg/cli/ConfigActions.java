@@ -244,6 +244,10 @@ final class ConfigActions {
     if (!unites) {
       sites.check(present, next);
     }
+    List<String> nextRules = next.effective().rules();
+    if (!imports() && !nextRules.isEmpty() && !nextRules.equals(present.effective().rules())) {
+      change.requireCurrentRules();
+    }
     List<String> difference = ConfigurationText.difference(present, next);
     output.difference(difference);
     String replicationUser =

@@ -38,7 +38,7 @@ public record RulesUpdate(String file, RulesRecord record, String node, String r
     } else if (shared.rules().isEmpty()) {
       return new Result(SharedBlock.withoutMarkers(file), RulesRecord.NONE, false, false);
     }
-    List<String> wanted = SharedBlock.rules(SharedBlock.latin1(String.join("\n", shared.rules())));
+    List<String> wanted = blockOf(shared);
     Optional<List<String>> block = SharedBlock.rulesIn(file);
     if (block.equals(Optional.of(wanted))) {
       return new Result(file, record.next(node, wanted, file), false, false);
@@ -72,6 +72,29 @@ public record RulesUpdate(String file, RulesRecord record, String node, String r
       next = SharedBlock.withRules(file, shared, replicationUser);
     }
     return new Result(next, record.next(node, wanted, next), false, absorbs || !intact);
+  }
+
+  /**
+   * Like {@link #to}, for a version from a store that has lost the one in the files. Its rules may
+   * include one that was removed since, so they replace the block only if somebody has chosen them.
+   * The record then names the version's block, and the file counts as edited from now on.
+   */
+  Result toUnrelated(SharedConfiguration shared, Consent consent) {
+    boolean chosen = consent == Consent.SHARE || consent == Consent.DISCARD;
+    return !chosen && wouldReplaceBlock(shared)
+        ? new Result(file, record.next(node, blockOf(shared), file), true, false)
+        : to(shared, consent);
+  }
+
+  /** Returns whether {@link #to} would put other rules in force, in place of an intact block. */
+  boolean wouldReplaceBlock(SharedConfiguration shared) {
+    return SharedBlock.isIn(file)
+        && !meanings(SharedBlock.rules(to(shared, Consent.NONE).file()))
+            .equals(meanings(SharedBlock.rules(file)));
+  }
+
+  private static List<String> blockOf(SharedConfiguration shared) {
+    return SharedBlock.rules(SharedBlock.latin1(String.join("\n", shared.rules())));
   }
 
   /**

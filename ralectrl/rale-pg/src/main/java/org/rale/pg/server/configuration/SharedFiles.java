@@ -45,6 +45,10 @@ public final class SharedFiles {
   public static final String EDITED_RULES =
       "the block of shared rules in its pg_hba.conf was edited or removed";
 
+  static final String LOST_RULES =
+      "the store has lost a change of its access rules; run rale-pg config import on a server whose"
+          + " files are right";
+
   private static final long RELOAD_MS = 5000;
 
   private final Host host;
@@ -127,6 +131,8 @@ public final class SharedFiles {
         }
         require(missingMaps(present, plain));
         proposedRules = plain.rules();
+      } else if (isUnrelated(present, plain) && update(present).wouldReplaceBlock(plain)) {
+        return LOST_RULES;
       }
       String settings = settingsWith(present, plain, /* received= */ false);
       return keeper.testChange(bytes(settings), bytes(rules.file())).orElse("");
@@ -173,8 +179,11 @@ public final class SharedFiles {
       currentRules = plain.rules();
       boolean chosen = stored.seal() != null || currentRules.equals(proposedRules);
       RulesUpdate update = update(present);
+      Consent consent = given == Consent.NONE && chosen ? Consent.SHARE : given;
       RulesUpdate.Result rules =
-          update.to(plain, given == Consent.NONE && chosen ? Consent.SHARE : given);
+          stored.seal() == null && isUnrelated(present, plain)
+              ? update.toUnrelated(plain, consent)
+              : update.to(plain, consent);
       editedRules = rules.edited();
       Texts wanted =
           new Texts(
@@ -428,6 +437,10 @@ public final class SharedFiles {
         RulesRecord.read(keeper.rulesFile()),
         host.settings().node(),
         host.settings().replicationUser());
+  }
+
+  private static boolean isUnrelated(Texts present, SharedConfiguration shared) {
+    return SharedBlock.succession(present.settings(), shared) == SharedBlock.Succession.UNRELATED;
   }
 
   private String settingsWith(Texts present, SharedConfiguration shared, boolean received)

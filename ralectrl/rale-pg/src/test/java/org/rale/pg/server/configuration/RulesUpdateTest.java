@@ -148,6 +148,23 @@ class RulesUpdateTest {
   }
 
   @Test
+  void rulesOfAnUnrelatedStoreReplaceABlockOnlyOnRequest() {
+    SharedConfiguration other = SharedConfiguration.NONE.with(Map.of(), List.of(LOCAL, GUEST));
+    for (RulesRecord record : List.of(first.record(), RulesRecord.NONE)) {
+      RulesUpdate update = new RulesUpdate(first.file(), record, "pg1", "replicator");
+      Result kept = update.toUnrelated(other, Consent.NONE);
+      assertThat(kept).isEqualTo(new Result(first.file(), kept.record(), true, false));
+      assertThat(update(kept.file(), kept.record(), Consent.NONE, LOCAL, GUEST)).isEqualTo(kept);
+      assertThat(update.toUnrelated(other, Consent.SHARE).edited()).isFalse();
+      assertThat(update.toUnrelated(other, Consent.DISCARD).edited()).isFalse();
+      for (List<String> harmless : List.of(List.of(LOCAL, APP), List.<String>of())) {
+        assertThat(update.toUnrelated(other.with(Map.of(), harmless), Consent.NONE).edited())
+            .isFalse();
+      }
+    }
+  }
+
+  @Test
   void recordOfVersion1Opens() {
     String stored =
         """

@@ -19,6 +19,7 @@ import org.rale.pg.supervisor.TestServer;
 @JobTests
 final class SharedRulesJobIT {
   private static final String LOCAL = "local all all trust";
+  private static final String OPEN = "host all all all md5";
   private static final String MAPPED = "local app app peer map=jobs";
 
   @Test
@@ -51,6 +52,30 @@ final class SharedRulesJobIT {
 
     restarted.disown();
     assertThat(RulesRecord.path(rules)).doesNotExist();
+  }
+
+  @Test
+  void storeThatHasLostTheRemovalOfARuleDoesNotBringItBack(TestCluster cluster) throws Exception {
+    TestServer server = cluster.primary(Layout.PLAIN);
+    Path rules = server.data().file("pg_hba.conf");
+    SharedFiles files = filesOf(server);
+    server.await("it is applied", () -> files.apply(version(2, LOCAL)).reason().isEmpty());
+    String narrow = Files.readString(rules);
+
+    assertThat(files.apply(version(1, LOCAL, OPEN)).reason()).contains("later version");
+    SharedConfiguration unrelated = version(2, LOCAL, OPEN).as(2, 50, "root");
+    assertThat(files.test(unrelated)).isEqualTo(SharedFiles.LOST_RULES);
+
+    // A server that was away is not asked. The first round also replaces the version's stamp.
+    for (SharedFiles agent : List.of(files, filesOf(server))) {
+      server.await("it is applied", () -> agent.apply(unrelated).reason().isEmpty());
+      assertThat(rules).hasContent(narrow);
+      assertThat(agent.hasEditedRules()).isTrue();
+    }
+
+    SharedConfiguration imported = version(3, LOCAL).as(3, 60, "root");
+    server.await("it is applied", () -> files.apply(imported).reason().isEmpty());
+    assertThat(files.hasEditedRules()).isFalse();
   }
 
   private static SharedConfiguration version(long number, String... rules) {
