@@ -64,10 +64,10 @@ public record RulesUpdate(String file, RulesRecord record, String node, String r
     // A copy outside the block would keep a rule in force after its removal.
     boolean absorbs = equivalent && !SharedBlock.localRules(file, replicationUser).isEmpty();
     String next;
-    if (absorbs) {
-      next = SharedBlock.withRules(SharedBlock.withoutMarkers(file), shared, replicationUser);
-    } else if (block.isEmpty() && record.exists()) {
+    if (block.isEmpty() && record.exists() && (consent == Consent.DISCARD || !absorbs)) {
       next = restored(shared);
+    } else if (absorbs) {
+      next = SharedBlock.withRules(SharedBlock.withoutMarkers(file), shared, replicationUser);
     } else {
       next = SharedBlock.withRules(file, shared, replicationUser);
     }

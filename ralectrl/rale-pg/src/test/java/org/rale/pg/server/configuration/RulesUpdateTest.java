@@ -86,6 +86,12 @@ class RulesUpdateTest {
   }
 
   @Test
+  void discardingATemplateWithTheSharedRulesBringsBackThoseForReplication() {
+    Result result = update(LOCAL + "\n" + APP + "\n", first.record(), Consent.DISCARD, LOCAL, APP);
+    assertThat(result).isEqualTo(new Result(first.file(), first.record(), false, true));
+  }
+
+  @Test
   void importTakesAnEditedFileOnEveryServerThatHasTheSameRules() {
     String file = REPLICATION + "\n" + TEMPLATE;
     Result result =
