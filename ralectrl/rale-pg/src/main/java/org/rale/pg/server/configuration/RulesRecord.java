@@ -12,6 +12,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 import org.rale.pg.host.Disk;
 
 /**
@@ -24,12 +25,17 @@ import org.rale.pg.host.Disk;
  *
  * @param node the server that wrote it
  * @param blocks the fingerprints of the last blocks, the latest first
+ * @param pending those of the blocks that the agent was about to write
  * @param above the server's own rules before the block
  * @param below those after it
  */
 public record RulesRecord(
-    String node, List<String> blocks, List<String> above, List<String> below) {
-  static final RulesRecord NONE = new RulesRecord("", List.of(), List.of(), List.of());
+    String node,
+    List<String> blocks,
+    List<String> pending,
+    List<String> above,
+    List<String> below) {
+  static final RulesRecord NONE = new RulesRecord("", List.of(), List.of(), List.of(), List.of());
 
   private static final String HEADER =
       "# rale-pg's record of the access rules, version 1. PostgreSQL does not read this file.\n";
@@ -38,6 +44,7 @@ public record RulesRecord(
 
   public RulesRecord {
     blocks = List.copyOf(blocks);
+    pending = List.copyOf(pending);
     above = List.copyOf(above);
     below = List.copyOf(below);
   }
@@ -61,6 +68,7 @@ public record RulesRecord(
         ? new RulesRecord(
             String.join("", values(text, "node")),
             values(text, "block"),
+            values(text, "pending"),
             values(text, "above"),
             values(text, "below"))
         : NONE;
@@ -81,6 +89,7 @@ public record RulesRecord(
   String encode() {
     StringBuilder text = new StringBuilder(HEADER + "# node " + node + "\n");
     blocks.forEach(block -> text.append("# block ").append(block).append('\n'));
+    pending.forEach(block -> text.append("# pending ").append(block).append('\n'));
     above.forEach(rule -> text.append("# above ").append(rule).append('\n'));
     below.forEach(rule -> text.append("# below ").append(rule).append('\n'));
     return text.toString();
@@ -99,7 +108,15 @@ public record RulesRecord(
    * primary's pg_hba.conf before a change, and its record after it.
    */
   boolean vouchesFor(List<String> block, String server) {
-    return node.equals(server) ? isLatest(block) : blocks.contains(fingerprint(block));
+    return pending.contains(fingerprint(block))
+        || (node.equals(server) ? isLatest(block) : blocks.contains(fingerprint(block)));
+  }
+
+  /** Returns the record that holds both before and after the file gets the next one's block. */
+  RulesRecord expecting(RulesRecord next) {
+    Stream<String> expected = Stream.concat(next.blocks.stream().limit(1), pending.stream());
+    return new RulesRecord(
+        node, blocks, expected.distinct().limit(KEPT_BLOCKS).toList(), above, below);
   }
 
   /** Returns the record of a file whose block has these rules. */
@@ -110,6 +127,7 @@ public record RulesRecord(
     return new RulesRecord(
         server,
         known.stream().limit(KEPT_BLOCKS).toList(),
+        List.of(),
         SharedBlock.rules(SharedBlock.above(file)),
         SharedBlock.rules(SharedBlock.below(file)));
   }

@@ -467,8 +467,8 @@ public final class SharedFiles {
   }
 
   /**
-   * A crash must not leave a record of a block that the file lacks. So the record is removed before
-   * the block, and written after it.
+   * A crash must not make the block look edited. So the record is removed before the block is, and
+   * announces a new block before that is written.
    *
    * @param rules null if the record stays as it is
    */
@@ -492,6 +492,10 @@ public final class SharedFiles {
         Disk.unmark(RulesRecord.path(rulesFile));
       }
       if (!wanted.rules().equals(present.rules())) {
+        RulesRecord former = RulesRecord.read(rulesFile);
+        if (rules != null && former.exists()) {
+          former.expecting(rules.record()).write(rulesFile);
+        }
         Disk.replace(Disk.real(rulesFile), bytes(wanted.rules()));
       }
       if (rules != null && rules.record().exists()) {

@@ -63,7 +63,8 @@ class RulesUpdateTest {
     RulesRecord later = update(first.file(), first.record(), Consent.NONE, LOCAL, GUEST).record();
     assertThat(update(first.file(), later, Consent.NONE, LOCAL, GUEST).edited()).isTrue();
 
-    RulesRecord copied = new RulesRecord("pg2", later.blocks(), later.above(), later.below());
+    RulesRecord copied =
+        new RulesRecord("pg2", later.blocks(), List.of(), later.above(), later.below());
     assertThat(update(first.file(), copied, Consent.NONE, LOCAL, GUEST).edited()).isFalse();
     assertThat(update(TEMPLATE, copied, Consent.NONE, LOCAL, GUEST).edited()).isTrue();
   }
