@@ -2,6 +2,7 @@ package org.rale.pg.server.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -169,6 +170,13 @@ class RulesUpdateTest {
             .isFalse();
       }
     }
+  }
+
+  @Test
+  void upgradeByHandKeepsTheRecord() {
+    assertThat(Path.of("../../docs/operate/UPGRADE.md"))
+        .content()
+        .contains("cp " + RulesRecord.path(Path.of("data.old/pg_hba.conf")) + " data.upgraded/");
   }
 
   @Test
