@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.KnownServer;
@@ -125,9 +126,10 @@ record RuleActions(ParsedCommand arguments, ConfigOutput output) {
   }
 
   private static Set<String> edited(Map<String, ConfigurationReport> reports) {
-    Set<String> servers = new TreeSet<>(reports.keySet());
-    servers.removeIf(server -> !reports.get(server).editedRules());
-    return servers;
+    return reports.entrySet().stream()
+        .filter(each -> each.getValue().editedRules())
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Puts the shared rules back on these servers. */

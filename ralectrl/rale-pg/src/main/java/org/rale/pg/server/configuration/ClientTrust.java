@@ -3,6 +3,7 @@ package org.rale.pg.server.configuration;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,9 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import javax.security.auth.x500.X500Principal;
 import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
@@ -33,7 +37,9 @@ import org.rale.tls.TrustFile;
  * order, their files and the dates of their renewal have none.
  */
 final class ClientTrust {
-  private static final int MAX_BYTES = 64 << 20;
+  /** A parsed list takes many times its size, and the agent's heap is small. */
+  private static final int MAX_BYTES = 4 << 20;
+
   private static final int MAX_FILES = 1000;
 
   /** OpenSSL finds a list in a directory only under the hash of its issuer. */
@@ -81,6 +87,13 @@ final class ClientTrust {
 
   /** Returns the latest list of each issuer, for a server that demands such lists. */
   static List<Item> revocations(List<Path> files, Instant now) throws IOException {
+    long bytes = 0;
+    for (Path file : files) {
+      bytes += Files.size(file);
+    }
+    if (bytes > MAX_BYTES) {
+      return List.of(unparsed(files));
+    }
     Map<X500Principal, X509CRL> latest = new HashMap<>();
     for (Path file : files) {
       for (byte[] encoded : blocks(file, "X509 CRL")) {
@@ -103,6 +116,25 @@ final class ClientTrust {
     Map<String, Item> entries = new TreeMap<>();
     latest.forEach((issuer, list) -> entries.put(issuer.getName(), entry(issuer, list, now)));
     return List.copyOf(entries.values());
+  }
+
+  private static Item unparsed(List<Path> files) throws IOException {
+    Set<Long> checksums = new TreeSet<>();
+    for (Path file : files) {
+      if (!Files.isRegularFile(file)) {
+        throw new IOException(file + " is no file");
+      }
+      try (CheckedInputStream in =
+          new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
+        in.transferTo(OutputStream.nullOutputStream());
+        checksums.add(in.getChecksum().getValue());
+      }
+    }
+    return new Item(
+        Digests.ofPublic(checksums.toString()),
+        "the text of the large revocation lists",
+        0,
+        Owner.ADMINISTRATOR);
   }
 
   private static Item entry(X500Principal issuer, X509CRL list, Instant now) {
