@@ -17,7 +17,7 @@ import org.rale.agentkeys.EffectiveConfiguration.Topic;
 import org.rale.agentkeys.EffectiveConfiguration.Value;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SharedConfiguration;
-import org.rale.agentkeys.Traits;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.diagnosis.Comparison.Side;
 import org.rale.text.Shell;
 
@@ -27,18 +27,6 @@ import org.rale.text.Shell;
  * because a copy in the wrong direction would admit somebody.
  */
 final class DifferenceRemedy {
-  /** The agent's settings that rale-pg config set takes. */
-  private static final Set<String> SHARED_BY_AGENTS =
-      Set.of(
-          "synchronous_mode",
-          "failover",
-          Traits.PAUSE_TOLERANCE,
-          "health_timeout",
-          "stall_timeout",
-          "primary_start_timeout",
-          "slot_timeout",
-          "maximum_lag");
-
   /** ALTER SYSTEM takes these element by element, and would quote a whole list as one. */
   private static final String QUOTED_LIST =
       "search_path|temp_tablespaces|.*_preload_libraries|oauth_validator_libraries";
@@ -46,13 +34,17 @@ final class DifferenceRemedy {
   /** Such a value is changed on the primary, and never spread. */
   private static final String LOSES_COMMITS = "off|local|remote_write";
 
-  /** Stands for a value that is not in the store. */
-  private static final String PLACEHOLDER = "VALUE";
+  /** Stands for a value that is not in the store. Neither a shell nor psql takes it as it is. */
+  private static final String PLACEHOLDER = "<value>";
+
+  /** A path comes from the store, and a remote shell may get it from scp without its quotes. */
+  private static final String COPIED_PATH = "/[\\w./-]+\\.conf";
 
   private final AgentReport primary;
   private final AgentReport successor;
   private final Comparison comparison;
   private final boolean shared;
+  private final boolean othersAgree;
 
   private final List<String> assignments = new ArrayList<>();
   private final List<String> onPrimary = new ArrayList<>();
@@ -60,7 +52,12 @@ final class DifferenceRemedy {
   private final Set<String> notes = new LinkedHashSet<>();
   private boolean reloads;
 
-  DifferenceRemedy(AgentReport primary, AgentReport successor, Comparison comparison) {
+  /**
+   * @param othersAgree whether no third server has rules that an import would replace
+   */
+  DifferenceRemedy(
+      AgentReport primary, AgentReport successor, Comparison comparison, boolean othersAgree) {
+    this.othersAgree = othersAgree;
     this.primary = primary;
     this.successor = successor;
     this.comparison = comparison;
@@ -110,7 +107,7 @@ final class DifferenceRemedy {
     }
     if (wanted.isDigest()) {
       notes.add(
-          "%s stands for what SHOW gives for that setting on %s"
+          "%s stands for what SHOW gives for that setting on %s, in quotes"
               .formatted(PLACEHOLDER, primary.name()));
     }
     String value = wanted.isDigest() ? PLACEHOLDER : wanted.text();
@@ -119,10 +116,10 @@ final class DifferenceRemedy {
       return;
     }
     if (wanted.origin() != Origin.SHARED || found == null || found.origin() == Origin.SHARED) {
-      assignments.add(name + "=" + Shell.word(value));
+      assignments.add(name + "=" + (wanted.isDigest() ? value : Shell.word(value)));
     }
-    // It would hide the next change of the shared value.
-    if (wanted.origin() == Origin.ALTER_SYSTEM) {
+    // It would hide the next change of the shared value. But it may be the only copy of a secret.
+    if (wanted.origin() == Origin.ALTER_SYSTEM && !wanted.isDigest()) {
       onPrimary.add(reset(name));
     }
     // The first block of shared settings follows all other lines.
@@ -139,7 +136,7 @@ final class DifferenceRemedy {
   private void remove(String name, @Nullable Value found) {
     if (origin(found) == Origin.ALTER_SYSTEM) {
       onSuccessor.add(reset(name));
-    } else if (found != null && found.file().startsWith("/")) {
+    } else if (found != null && found.file().matches("/.*\\.conf")) {
       String pattern = "/^\\s*%s[ \\t=]/Id".formatted(name.replace(".", "\\."));
       onSuccessor.add(
           "sed -i --follow-symlinks %s %s"
@@ -160,7 +157,10 @@ final class DifferenceRemedy {
             ? Stream.of(value.split(",(?=(?:[^\"]*\"[^\"]*\")*[^\"]*$)"))
                 .map(each -> each.strip().replaceAll("^\"|\"$", "").replace("\"\"", "\""))
             : Stream.of(value);
-    String literals = elements.map(DifferenceRemedy::literal).collect(Collectors.joining(", "));
+    String literals =
+        value.equals(PLACEHOLDER)
+            ? value
+            : elements.map(DifferenceRemedy::literal).collect(Collectors.joining(", "));
     String statement = "ALTER SYSTEM SET %s = %s".formatted(identifier(name), literals);
     // Before PostgreSQL 17, it refuses a name that the session has never seen.
     boolean unknown =
@@ -185,12 +185,15 @@ final class DifferenceRemedy {
 
   private void addAgentSetting(String name) {
     String value = comparison.primary().agentSettings().getOrDefault(name, "");
-    if (value.equals(FailoverChanges.NOT_SET)) {
-      value = comparison.successor().agentSettings().getOrDefault(name, "");
+    String other = comparison.successor().agentSettings().getOrDefault(name, "");
+    // The weaker mode would take a guarantee away, and leave a file that is stricter than it.
+    if (value.equals(FailoverChanges.NOT_SET)
+        || (name.equals(SharedSettings.MODE) && (value.equals("off") || other.equals("strict")))) {
+      value = other;
     }
     // BESIDE-0.9: its agents obey no shared value.
     boolean obeyed = shared && !FailoverChanges.isOld(primary) && !FailoverChanges.isOld(successor);
-    if (obeyed && SHARED_BY_AGENTS.contains(name)) {
+    if (obeyed && SharedSettings.NAMES.contains(name) && !value.isEmpty()) {
       assignments.add(name + "=" + Shell.word(value));
     } else if (name.equals("ttl")) {
       notes.add("make ttl the same in each rale-pg.conf, and restart the agent");
@@ -201,7 +204,14 @@ final class DifferenceRemedy {
   }
 
   private void addRules() {
-    if (shared && importEndsIt()) {
+    List<Item> wanted = rules(comparison.primary());
+    List<Item> found = rules(comparison.successor());
+    if (wanted != null
+        && found != null
+        && !ids(wanted, Owner.RALE).equals(ids(found, Owner.RALE))) {
+      // Each server's rule for replication may name the other, which a copy would lock out.
+      addFiles(Topic.RULES);
+    } else if (shared && othersAgree && importEndsIt()) {
       notes.add("on %s, run rale-pg config import-rules --force".formatted(primary.name()));
     } else {
       addCopy(Topic.RULES);
@@ -209,8 +219,8 @@ final class DifferenceRemedy {
   }
 
   /**
-   * An import changes no rule for replication, none that the successor has of its own, and no block
-   * that was edited there.
+   * An import changes no rule that the successor has of its own, and no block that was edited
+   * there.
    */
   private boolean importEndsIt() {
     List<Item> wanted = rules(comparison.primary());
@@ -218,7 +228,6 @@ final class DifferenceRemedy {
     return wanted != null
         && found != null
         && comparison.primary().configuration().paths(Topic.RULES).size() == 1
-        && ids(wanted, Owner.RALE).equals(ids(found, Owner.RALE))
         && ids(found, Owner.SERVER).isEmpty()
         && successor.agent().warnings().stream()
             .noneMatch(each -> each.code() == ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED);
@@ -240,6 +249,7 @@ final class DifferenceRemedy {
     if (from.isEmpty()
         || to.isEmpty()
         || address == null
+        || !Stream.concat(from.stream(), to.stream()).allMatch(path -> path.matches(COPIED_PATH))
         || (from.size() + to.size() > 2 && !names(from).equals(names(to)))) {
       addFiles(topic);
       return;

@@ -230,9 +230,19 @@ public final class FailoverChanges {
     return Problem.of(
             code,
             "a failover would change %s: %s".formatted(subject, String.join(", ", texts)),
-            new DifferenceRemedy(primary, successor, comparison).of(shown)
+            new DifferenceRemedy(primary, successor, comparison, othersHaveTheRules()).of(shown)
                 + Diagnosis.howToAccept(entries))
         .about(successor.name());
+  }
+
+  /** Returns whether each further server has the primary's rules, or those of the successor. */
+  private boolean othersHaveTheRules() {
+    return state.members().stream()
+        .allMatch(other ->
+            Stream.of(primary, successor)
+                .anyMatch(each ->
+                    new FailoverChanges(state, each, other)
+                        .differences().stream().noneMatch(found -> found.kind() == Kind.RULES)));
   }
 
   private static Side side(

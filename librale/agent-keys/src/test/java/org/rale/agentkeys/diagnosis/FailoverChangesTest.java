@@ -51,7 +51,7 @@ final class FailoverChangesTest {
       List<Item> entries =
           List.of(labels).stream().map(label -> new Item(label, label, 0, owner)).toList();
       files.put(
-          topic, new Entries(List.of("/" + name + "/file"), List.of(labels).toString(), entries));
+          topic, new Entries(List.of("/" + name + "/a.conf"), List.of(labels).toString(), entries));
     }
 
     List<String> keys() {
@@ -107,7 +107,7 @@ final class FailoverChangesTest {
         .asString()
         .startsWith("pg2: ")
         .contains("pg_ident.conf", "ssl_ca_file", "app.limit", "jit is off on pg1")
-        .contains("compare /pg1/file on pg1 with /pg2/file on pg2");
+        .contains("compare /pg1/a.conf on pg1 with /pg2/a.conf on pg2");
 
     primary.agent.put(
         "accepted_warnings",
@@ -245,9 +245,50 @@ final class FailoverChangesTest {
     standby.has(Topic.RULES, Owner.ADMINISTRATOR);
     assertThat(hint()).isEqualTo("on pg1, run rale-pg config import-rules --force");
 
-    for (Owner owner : List.of(Owner.SERVER, Owner.RALE)) {
-      standby.has(Topic.RULES, owner, "b");
-      assertThat(hint()).startsWith("on pg2, run scp -- db1:/pg1/file /pg2/file;");
+    Server third = new Server("pg3");
+    third.has(Topic.RULES, Owner.ADMINISTRATOR, "its own");
+    List<String> keys = new ArrayList<>(third.keys());
+    keys.add(States.STANDBY.replace("pg2", "pg3"));
+    assertThat(problems(keys.toArray(String[]::new)))
+        .isNotEmpty()
+        .noneMatch(each -> each.hint().contains("import-rules"));
+
+    standby.has(Topic.RULES, Owner.SERVER, "b");
+    assertThat(hint()).startsWith("on pg2, run scp -- db1:/pg1/a.conf /pg2/a.conf;");
+    standby.has(Topic.RULES, Owner.RALE, "b");
+    assertThat(hint()).startsWith("compare ");
+  }
+
+  @Test
+  void hintCopiesOnlyAPlainPathOfAConfigurationFile() {
+    primary.has(Topic.MAPS, Owner.ADMINISTRATOR, "x");
+    for (String path : List.of("/x;reboot.conf", "/etc/passwd", "elsewhere:/a.conf")) {
+      standby.files.put(Topic.MAPS, new Entries(List.of(path), "#other", List.of()));
+      assertThat(hint()).doesNotContain("scp");
+    }
+  }
+
+  @Test
+  void hintForASecretCannotBeRunAsItIsAndKeepsTheOnlyCopy() {
+    primary.set("app.secret", EffectiveConfiguration.DIGEST + "0123456789ab", Origin.ALTER_SYSTEM);
+    assertThat(hint())
+        .startsWith("run rale-pg config set app.secret=<value>;")
+        .doesNotContain("RESET");
+    standby.agent.put("shared_configuration", "off");
+    primary.agent.put("shared_configuration", "off");
+    assertThat(hint()).contains("ALTER SYSTEM SET \"app.secret\" = <value>;");
+  }
+
+  @Test
+  void hintSharesTheStricterMode() {
+    for (List<String> modes :
+        List.of(
+            List.of("on", "strict", "strict"),
+            List.of("off", "on", "on"),
+            List.of("on", "off", "on"))) {
+      primary.agent.put("synchronous_mode", modes.get(0));
+      standby.agent.put("synchronous_mode", modes.get(1));
+      assertThat(hint()).isEqualTo("run rale-pg config set synchronous_mode=" + modes.get(2));
     }
   }
 
