@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Inventory;
+import org.rale.agentkeys.Key;
 import org.rale.agentkeys.SharedSettings;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Sharing;
@@ -129,11 +130,22 @@ record SettingsChangeReview(
 
   /** The command does not name the mode that a reset brings back. */
   private void requireModeKept() throws Failure {
-    String mode = present.values().getOrDefault(SharedSettings.MODE, "off");
-    if (force || next.values().containsKey(SharedSettings.MODE) || mode.equals("off")) {
+    if (force
+        || next.values().containsKey(SharedSettings.MODE)
+        || Objects.equals(
+            next.entries().get(SharedSettings.MODE), present.entries().get(SharedSettings.MODE))) {
       return;
     }
     String hint = "Set the mode that you want with rale-pg config set, or add --force.";
+    String mode = present.values().getOrDefault(SharedSettings.MODE, "off");
+    if (state.has(Key.RESTORED)) {
+      throw Failure.failed(
+          "the reset may weaken synchronous_mode, because the restored store may lack its latest"
+              + " value",
+          hint);
+    } else if (mode.equals("off")) {
+      return;
+    }
     for (AgentReport member : state.members()) {
       SharedSettings.Report report = member.agent().inventory().sharing();
       String own = report == null ? mode : report.file().getOrDefault(SharedSettings.MODE, "");

@@ -59,7 +59,9 @@ final class RosterKeeper {
     return !applied.equals(kept.settings());
   }
 
-  /** Returns whether it has begun to write settings that the store has lost. */
+  /**
+   * Writes the settings that the store has lost, and returns whether all else must wait for that.
+   */
   boolean restoreSettings(Observation seen) {
     ClusterState cluster = seen.cluster();
     if (kept.settings().entries().isEmpty()
@@ -69,10 +71,10 @@ final class RosterKeeper {
     }
     SharedSettings stored = SharedSettings.of(cluster);
     StoredValue key = cluster.get(Key.AGENT_SETTINGS);
-    if (stored == null
-        || stored.merge(kept.settings()).equals(stored)
-        || (key.equals(replaced) && seen.since(replacedAt) < WRITE_AGAIN_MS)) {
+    if (stored == null || stored.merge(kept.settings()).equals(stored)) {
       return false;
+    } else if (key.equals(replaced) && seen.since(replacedAt) < WRITE_AGAIN_MS) {
+      return cluster.has(Key.RESTORED);
     }
     replaced = key;
     replacedAt = seen.now();

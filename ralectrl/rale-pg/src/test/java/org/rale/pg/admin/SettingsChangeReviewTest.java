@@ -132,6 +132,16 @@ final class SettingsChangeReviewTest {
   }
 
   @Test
+  void resetOfTheModeInARestoredStoreNeedsForce() throws Failure {
+    String[] keys = {"node/pg1", "node/pg2", "restored=1"};
+
+    assertThatThrownBy(() -> check("synchronous_mode=", keys))
+        .hasMessageContaining("restored store");
+    assertThat(check("stand_in=", keys)).isEmpty();
+    assertThat(review("synchronous_mode=", true, keys).check()).isEmpty();
+  }
+
+  @Test
   void resetThatMayWeakenTheModeNeedsForce() throws Failure {
     share("synchronous_mode=strict");
     String strict = agent("pg1", "synchronous_mode=strict");

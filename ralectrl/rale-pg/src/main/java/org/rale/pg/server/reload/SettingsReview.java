@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
 import org.rale.pg.config.Settings;
@@ -49,11 +50,12 @@ record SettingsReview(Host host, ClusterState cluster) {
     if (!strict || !commitsNow || StandbyChoice.satisfiesStrictMode(cluster, next)) {
       return Optional.empty();
     }
-    return Optional.of(explain(present, next, isPrimary));
+    return Optional.of(explain(present, next, isPrimary, SharedSettings.areObeyed(cluster)));
   }
 
-  private static String explain(Policy present, Policy next, boolean isPrimary) {
-    String remedy = "add one first, or set synchronous_mode = on on all servers";
+  private static String explain(Policy present, Policy next, boolean isPrimary, boolean shared) {
+    String remedy =
+        "add one first, or " + SharedSettings.howToSet(shared, SharedSettings.MODE, "on");
     if (!isPrimary && present.mayLead() && !next.mayLead()) {
       return "with may_lead = off, every commit would wait, because mode strict has no other"
           + " standby; "
