@@ -17,6 +17,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.net.InetAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -117,7 +119,11 @@ final class ArchitectureTest {
           new Layer(
               "org.rale.agentkeys",
               Set.of("protocol", "request", "text", "bytes"),
-              PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
+              PURE_AND_JSON
+                  .or(resideInAnyPackage("java.util.regex"))
+                  .or(TIME_VALUES)
+                  // These only convert text.
+                  .or(belongToAnyOf(URLEncoder.class, URLDecoder.class))),
           new Layer(
               "org.rale.diagnosis",
               Set.of("agentkeys", "request"),

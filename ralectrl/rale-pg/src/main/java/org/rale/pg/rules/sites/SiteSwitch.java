@@ -201,7 +201,8 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
         subject
             + " has delayed or paused its replay, so no site would accept writes until that ends",
         "If rale-pg list at its site shows that replay is paused, follow that hint. To lift a delay"
-            + " until the switch is complete, run on %s: rale-pg delay 0".formatted(node));
+            + " until the switch is complete, and give up the standby's earlier state, run on %s: rale-pg delay 0 --yes"
+                .formatted(node));
   }
 
   /**
