@@ -20,15 +20,15 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.rale.owner.FileErrors;
 import org.rale.owner.Root;
 
@@ -52,7 +52,8 @@ public final class FileStorage implements Storage {
   private static final String HELD = "org.rale.locked.";
 
   /** The lock files that this process holds through another path, such as a bind mount. */
-  private static final Queue<FileChannel> NEVER_CLOSED = new ConcurrentLinkedQueue<>();
+  private static final List<FileChannel> NEVER_CLOSED =
+      Collections.synchronizedList(new ArrayList<>());
 
   private final Path directory;
   private final String key;
