@@ -76,6 +76,10 @@ final class Addresses {
 
   /** Demands that no restart is left undone, and then does those that are an administrator's. */
   static void settle(World world, Trials trials) {
+    // A standby that has had its one restart stays out of the quorum until its hint is followed.
+    world.machines.stream()
+        .filter(machine -> machine.addresses.tried)
+        .forEach(machine -> machine.addresses.deaf = null);
     for (Machine machine : world.machines) {
       if (world.plan.faults().contains(Fault.ADDRESS_LATE) && !machine.addresses.isServed()) {
         trials.calmDown();

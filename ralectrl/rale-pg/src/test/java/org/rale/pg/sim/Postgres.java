@@ -226,7 +226,7 @@ final class Postgres {
       lastAcknowledgedAt = world.now();
       world.commits.acknowledged(machine, stint, syncCommit.waits());
     }
-    if (world.now() >= checkpointAt) {
+    if (world.now() >= checkpointAt && machine.syncs()) {
       checkpoint();
     }
   }
