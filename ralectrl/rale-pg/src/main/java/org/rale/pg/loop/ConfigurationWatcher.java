@@ -221,8 +221,9 @@ final class ConfigurationWatcher {
       failed = true;
     }
     failures = failed ? failures + 1 : 0;
-    warn();
-    return files.report(version, current, proposal, discarded);
+    ConfigurationReport report = files.report(version, current, proposal, discarded);
+    warn(report.storeBehind());
+    return report;
   }
 
   /** A request counts once, so that it spares an edit that is made while its lease runs out. */
@@ -233,7 +234,7 @@ final class ConfigurationWatcher {
     return request.onlyEquivalent() ? Consent.DISCARD_EQUIVALENT : Consent.DISCARD;
   }
 
-  private void warn() {
+  private void warn(boolean storeBehind) {
     List<Problem> found = List.of();
     if (failures > TOLERATED_FAILURES) {
       found =
@@ -241,7 +242,7 @@ final class ConfigurationWatcher {
               Problem.of(
                   ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
                   "the shared configuration is not applied here (" + current.error() + ")",
-                  remedy()));
+                  remedy(storeBehind)));
     } else if (files.hasEditedRules()) {
       found =
           List.of(
@@ -266,10 +267,14 @@ final class ConfigurationWatcher {
             .formatted(settings.node(), discard);
   }
 
-  private String remedy() {
+  private String remedy(boolean storeBehind) {
     if (current.revision() == 0) {
       return "if raled refuses the agent, let its role read "
           + ConfigurationStore.prefix(settings.cluster());
+    } else if (storeBehind && !sites.receives()) {
+      // A rollback would undo a change from before the store's backup.
+      return "run the import on a server whose files are right, with --force if the servers differ"
+          + " on purpose";
     }
     return sites.receives()
         ? "correct the cause, override the setting with rale-pg config set --this-site, or undo the"
