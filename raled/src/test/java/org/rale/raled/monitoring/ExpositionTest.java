@@ -56,8 +56,9 @@ class ExpositionTest {
 
   /** The names of all series. */
   private Set<String> series() throws Exception {
-    // A healthy cluster has no series of problems.
+    // A healthy cluster has no series of problems, nor of a delay.
     table.put("pg/main/pause", "").following("far");
+    table.put("pg/main/node/late", "state=replica tl=3 streaming=1 delayed=1");
     return write(null)
         .lines()
         .filter(line -> !line.startsWith("#"))

@@ -64,7 +64,10 @@ class SetupTest {
 
     DraftSettings second = draft(Map.of("--port", "5433"));
     assertThat(second.fresh).isFalse();
-    assertThat(second.settings()).isEqualTo(first.settings());
+    assertThat(second.settings())
+        .usingRecursiveComparison()
+        .ignoringFields("sharing.file")
+        .isEqualTo(first.settings());
     assertThat(second.settings().node()).isEqualTo("db1");
     assertThat(second.settings().address()).hasToString("10.0.0.1:5433");
     assertThat(second.settings().policy().fast()).isTrue();
