@@ -248,6 +248,29 @@ class BackupTest {
   }
 
   @Test
+  void linkIsFollowedOnlyToABackup() throws Exception {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertComplete(backup(server));
+      Path shared = Files.createDirectory(directory.resolve("share")).resolve("store");
+      Path old = Files.move(file, directory.resolve("old"));
+      Files.createSymbolicLink(file, Path.of("share/store"));
+
+      assertThat(backup(server, "--force").err()).contains("does not lead to a backup");
+      assertThat(shared).doesNotExist();
+      Files.writeString(shared, "mine");
+      assertThat(backup(server, "--force").err()).contains("does not lead to a backup");
+      assertThat(shared).hasContent("mine");
+
+      Files.delete(shared);
+      Files.createLink(shared, old);
+      assertThat(backup(server).err()).contains("It exists already");
+      assertThat(backup(server, "--force").exit()).isZero();
+      assertThat(file).isSymbolicLink();
+      assertThat(Files.isSameFile(shared, old)).isFalse();
+    }
+  }
+
+  @Test
   void clusterDbIsNotOverwrittenEvenWithForce() throws Exception {
     byte[] node = SampleFiles.whole();
     Files.write(file, node);

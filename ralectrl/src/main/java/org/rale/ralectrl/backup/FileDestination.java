@@ -25,10 +25,11 @@ public final class FileDestination implements Destination {
 
   /**
    * @param replace whether an existing file may be replaced
-   * @throws Failure if the file exists and may not be replaced, or is the cluster.db of a node
+   * @throws Failure if the file exists and may not be replaced, is the cluster.db of a node, or is
+   *     a link that {@link BackupLink} refuses
    */
   public FileDestination(Path file, boolean replace) throws Failure {
-    this.file = file;
+    this.file = replace ? BackupLink.follow(file) : file;
     this.replace = replace;
     requireFree();
   }

@@ -78,6 +78,9 @@ class RootIT {
       assertThat(RalePg.start(home, settings + service + "/data", "", "reinit").end().exitCode())
           .isZero();
       assertThat(Cli.to(raled, "BACKUP", service + "/backup").exitCode()).isZero();
+      Path planted = give(Files.createSymbolicLink(service.resolve("planted"), Path.of("backup")));
+      assertThat(Cli.to(raled, "BACKUP", "--force", planted.toString()).err())
+          .contains("belongs to another user");
 
       assertGiven(service.resolve("data.reinit"));
       assertGiven(service.resolve("backup"));
