@@ -3,7 +3,6 @@ package org.rale.pg.sim;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.SharedSettings;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
@@ -26,9 +25,6 @@ final class AgentProcess {
 
   /** The shared settings from which the agent's policy comes. */
   SharedSettings shared;
-
-  /** The cluster as the agent has last read it. */
-  ClusterState read = ClusterState.EMPTY;
 
   /** How long the next agent takes to start once this one has exited. */
   long downMs = 1000;
@@ -112,9 +108,7 @@ final class AgentProcess {
   }
 
   void exchanged(AgentInput result) {
-    if (result instanceof AgentInput.Exchanged exchanged) {
-      read = exchanged.cluster();
-    } else {
+    if (!(result instanceof AgentInput.Exchanged)) {
       world.trace(machine, "gets", result);
     }
     deliver(result);
@@ -162,7 +156,7 @@ final class AgentProcess {
         world.sites.writers.agentWrites(this, exchange.update());
       }
       if (exchange.update() != null) {
-        SharedChanges.judge(this, exchange.update());
+        world.shared.requested(this, exchange.update());
       }
       new Exchange(this, exchange);
     } else if (action instanceof Action.AskSite ask) {

@@ -1,5 +1,6 @@
 package org.rale.pg.sim;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,6 +25,9 @@ final class SharedChanges {
 
   /** Every change that an administrator has made. */
   private SharedSettings made = SharedSettings.NONE;
+
+  /** The settings that each server had applied when it last asked for the lock. */
+  private final Map<String, SharedSettings> requests = new HashMap<>();
 
   SharedChanges(World world) {
     this.world = world;
@@ -87,15 +91,25 @@ final class SharedChanges {
     }
   }
 
-  /** An agent must not take the lock with settings that are older than the store's it has read. */
-  static void judge(AgentProcess agent, Update update) {
-    SharedSettings read =
-        Objects.requireNonNullElse(SharedSettings.of(agent.read), SharedSettings.NONE);
+  /** Notes with which settings an agent has asked for the lock. */
+  void requested(AgentProcess agent, Update update) {
     if (update.changes().stream()
-            .anyMatch(each -> each.path().equals(Key.PRIMARY.path()) && each.value() != null)
-        && !agent.shared.merge(read).equals(agent.shared)) {
+        .anyMatch(each -> each.path().equals(Key.PRIMARY.path()) && each.value() != null)) {
+      requests.put(agent.machine.name, agent.shared);
+    }
+  }
+
+  /** An agent must not get the lock with settings that are older than the store's. */
+  private void judgeLock(ClusterState before, ClusterState after) {
+    SharedSettings applied = requests.get(after.holder());
+    SharedSettings stored =
+        Objects.requireNonNullElse(SharedSettings.of(before), SharedSettings.NONE);
+    if (applied != null
+        && !world.restores.isPending()
+        && before.get(Key.PRIMARY).revision() != after.get(Key.PRIMARY).revision()
+        && !applied.merge(stored).equals(applied)) {
       throw new SimFailure(
-          agent.machine + " takes the lock before it has applied " + read.encode());
+          after.holder() + " takes the lock before it has applied " + stored.encode());
     }
   }
 
@@ -103,6 +117,7 @@ final class SharedChanges {
    * Only a restore takes a change back, and the next primary is chosen only once that is undone.
    */
   void storeChanged(ClusterState before, ClusterState after) {
+    judgeLock(before, after);
     if (!before.has(Key.RESTORED) || after.has(Key.RESTORED) || after.reporter() == null) {
       return;
     }

@@ -61,6 +61,7 @@ public final class LockUpdates {
   public static Update retakeLock(Observation seen, PrimaryLock lock) {
     AgentInvariant.check(seen.fresh(), "the lock is taken only after a fresh read of the store");
     return seen.asHolder()
+        .ifUnchanged(seen.cluster(), Key.AGENT_SETTINGS)
         .put(Key.PRIMARY.path(), lock.owner(seen).encode(), lock.lease())
         .put(Key.LAST, seen.node())
         .delete(Key.SUSPECT)
