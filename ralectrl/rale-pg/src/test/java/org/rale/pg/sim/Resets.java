@@ -36,6 +36,8 @@ final class Resets {
         Log.segmentStart(before.log.end()) + Log.SEGMENT + Log.FIRST % Log.RECORD + Log.RECORD;
     machine.disk = new Disk(before.system, gap.upTo(gap.end), Data.Role.RESET, Server.Ending.CLEAN);
     machine.disk.highestTimeline = before.highestTimeline;
+    // The choice is of a server. It still covers every loss if that has not been a primary since.
+    machine.disk.resetAccepted = before.resetAccepted && !before.log.stint().managed;
     machine.world.commits.destroyed(before.log, null);
     machine.world.trace(machine, "has its WAL reset:", machine.disk);
   }
