@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ final class ConfigurationSurvey {
   private static final Pattern HASH = Pattern.compile("(?<!\\S)(\\S+)=#\\d+");
 
   private final Host host;
-  private final Thread.Builder threads = Thread.ofPlatform().daemon().name("configuration-survey");
+  private final Executor background;
   private final Interval interval = new Interval(2000);
   private final AtomicBoolean busy = new AtomicBoolean();
   private @Nullable Answers answers;
@@ -56,8 +57,9 @@ final class ConfigurationSurvey {
   /** The values of {@code settings/NAME} and of its details; empty until they are known. */
   record Texts(String summary, String details) {}
 
-  ConfigurationSurvey(Host host) {
+  ConfigurationSurvey(Host host, Executor background) {
     this.host = host;
+    this.background = background;
   }
 
   Texts texts() {
@@ -85,7 +87,7 @@ final class ConfigurationSurvey {
     if (interval.due() || !now.equals(surveyed)) {
       surveyed = now;
       busy.set(true);
-      threads.start(() -> {
+      background.execute(() -> {
         try {
           texts = survey(latest, plainHashes, agents);
         } finally {

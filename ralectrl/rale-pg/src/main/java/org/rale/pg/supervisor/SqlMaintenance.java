@@ -131,7 +131,7 @@ final class SqlMaintenance {
     this.subscriptions = new Subscriptions(host, monitor.postmaster()::hasLockedLogin, background);
     this.settingsWatch = new SettingsWatch(host, subscriptions);
     this.wraparound = new WraparoundWatch(host, monitor.postmaster(), background);
-    this.survey = new ConfigurationSurvey(host);
+    this.survey = new ConfigurationSurvey(host, background);
     this.host = host;
     this.monitor = monitor;
     this.wal = wal;
