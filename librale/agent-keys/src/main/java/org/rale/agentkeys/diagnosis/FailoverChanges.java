@@ -227,10 +227,11 @@ public final class FailoverChanges {
             : shown.stream()
                 .map(each -> code.word() + ":" + each.name())
                 .collect(Collectors.joining(","));
+    boolean othersAgree = code == ProblemCode.ACCESS_RULES_DIFFER && othersHaveTheRules();
     return Problem.of(
             code,
             "a failover would change %s: %s".formatted(subject, String.join(", ", texts)),
-            new DifferenceRemedy(primary, successor, comparison, othersHaveTheRules()).of(shown)
+            new DifferenceRemedy(primary, successor, comparison, othersAgree).of(shown)
                 + Diagnosis.howToAccept(entries))
         .about(successor.name());
   }
