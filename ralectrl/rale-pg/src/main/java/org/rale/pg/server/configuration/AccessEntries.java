@@ -9,14 +9,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import org.rale.agentkeys.EffectiveConfiguration.Item;
 import org.rale.agentkeys.EffectiveConfiguration.Owner;
 
 /** Reduces access rules and user maps to their effect, whatever their spelling. It is pure. */
 public final class AccessEntries {
-  private static final Pattern FIELD = Pattern.compile("\\G\\s*+((?:\"[^\"]*+\"|[^\\s\"#])++)");
-
   private AccessEntries() {}
 
   /**
@@ -74,14 +71,11 @@ public final class AccessEntries {
   /** Returns the lines of pg_ident.conf, whose order has no effect. */
   static List<Item> ofMaps(List<String> lines) {
     return lines.stream()
-        .map(line -> String.join(" ", fields(line).stream().map(AccessEntries::plain).toList()))
+        .map(line ->
+            String.join(" ", AccessRule.fields(line).stream().map(AccessEntries::plain).toList()))
         .distinct()
         .map(line -> new Item(Digests.ofPublic(line), line, 0, Owner.ADMINISTRATOR))
         .toList();
-  }
-
-  static List<String> fields(String line) {
-    return FIELD.matcher(line).results().map(field -> field.group(1)).toList();
   }
 
   /** Removes quotes that change nothing. */

@@ -49,7 +49,7 @@ public record AccessFile(Set<Path> paths, List<String> lines) {
     private List<String> lines(Path file, int depth) throws IOException {
       List<String> lines = new ArrayList<>();
       for (String line : SharedBlock.rules(text(file, depth))) {
-        List<String> fields = AccessEntries.fields(line);
+        List<String> fields = AccessRule.fields(line);
         if (fields.size() == 2 && fields.getFirst().matches("include(_if_exists|_dir)?")) {
           for (Path included : included(fields.getFirst(), named(file, fields.get(1)))) {
             lines.addAll(lines(included, depth + 1));
@@ -88,9 +88,9 @@ public record AccessFile(Set<Path> paths, List<String> lines) {
       Path list = named(file, reference);
       List<String> names = new ArrayList<>();
       for (String line : SharedBlock.rules(text(list, depth + 1))) {
-        names.addAll(AccessEntries.fields(withLists(line, list, depth + 1)));
+        names.addAll(AccessRule.fields(withLists(line, list, depth + 1)));
       }
-      return names.isEmpty() ? "\"\"" : String.join(",", names).replaceAll("^,+|,+$", "");
+      return names.isEmpty() ? "\"\"" : String.join(",", names);
     }
 
     private static Path named(Path file, String name) {

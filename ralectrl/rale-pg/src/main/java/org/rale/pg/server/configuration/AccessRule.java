@@ -87,7 +87,7 @@ public record AccessRule(
     return new AccessRule(text, List.of(), List.of(), List.of(), Network.ALL, plain);
   }
 
-  private static List<String> fields(String text) {
+  static List<String> fields(String text) {
     return FIELD.matcher(text).results().map(field -> field.group(1)).toList();
   }
 

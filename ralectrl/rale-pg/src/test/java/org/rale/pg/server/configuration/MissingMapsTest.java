@@ -1,12 +1,14 @@
 package org.rale.pg.server.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,10 +38,23 @@ class MissingMapsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"", "# jobs root app", "Jobs root app", "other jobs jobs", "include ident"})
+  @ValueSource(strings = {"", "# jobs root app", "Jobs root app", "other jobs jobs", "jobs root"})
   void mapIsMissing(String ident) throws IOException {
     assertThat(objection("local all all peer map=jobs", ident).orElseThrow()).contains("\"jobs\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"include ident", "include none", "include_dir none", "@none root app"})
+  void mapInFileThatPostgresqlCannotLoadDoesNotCount(String line) {
+    assertThatIOException()
+        .isThrownBy(() -> objection("local all all peer map=jobs", "jobs root app\n" + line));
+  }
+
+  @Test
+  void missingFileHasNoMaps() throws IOException {
+    List<AccessRule> rules = List.of(AccessRule.parse("local all all peer map=jobs"));
+
+    assertThat(MissingMaps.objection(rules, directory.resolve("none"))).isPresent();
   }
 
   @ParameterizedTest
@@ -51,6 +66,6 @@ class MissingMapsTest {
   @ParameterizedTest
   @ValueSource(strings = {"local all all peer # map=jobs", "local map=jobs all peer", "include x"})
   void ruleWithoutTheOptionNeedsNoMap(String rule) throws IOException {
-    assertThat(objection(rule, "")).isEmpty();
+    assertThat(objection(rule, "include none")).isEmpty();
   }
 }
