@@ -112,7 +112,7 @@ public final class SiteSharing {
     List<SiteProfile> fresh = fetch();
     if (!fresh.isEmpty()) {
       try {
-        boolean forged = !files.isGenuine(shared(stored));
+        boolean forged = !files.secrets().isGenuine(shared(stored));
         Stored base = forged ? store.committed() : stored;
         // Without any version, the block that the clone has brought along would stay.
         boolean due = forged || (stored.revision() == 0 && files.hasBlock());
@@ -145,7 +145,7 @@ public final class SiteSharing {
       if (due || !offered.equals(own.common())) {
         SharedConfiguration next =
             own.withCommonOf(offered).as(stored.nextNumber(), System.currentTimeMillis(), AUTHOR);
-        if (store.receive(stored, next, files.seal(next))) {
+        if (store.receive(stored, next, files.secrets().seal(next))) {
           host.log().info("received version " + next.number() + " of the shared configuration");
         }
       }

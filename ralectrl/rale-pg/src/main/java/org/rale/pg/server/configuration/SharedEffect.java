@@ -1,12 +1,20 @@
 package org.rale.pg.server.configuration;
 
+import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.rale.agentkeys.ConfigurationReport.LocalValue;
+import org.rale.agentkeys.ConfigurationReport.Source;
+import org.rale.agentkeys.SharedConfiguration;
+import org.rale.pg.host.AutoConf;
+import org.rale.pg.host.Host;
+import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.text.Assignments;
 
@@ -61,6 +69,39 @@ record SharedEffect(
         column(session, REJECTED.formatted(array, Configuration.HAS_ERROR)),
         column(session, OVERRIDES.formatted(array)),
         byName(column(session, FOR_ALL_ROLES)));
+  }
+
+  /**
+   * Returns what takes the place of shared values here. The sources are tried in the order of their
+   * precedence in PostgreSQL.
+   */
+  List<LocalValue> localValues(Host host, ServerConfiguration files, SharedConfiguration shared)
+      throws IOException {
+    AutoConf altered = host.data().autoConf();
+    Map<String, String> commandLine = byName(host.settings().serverOptions(host.version()));
+    List<LocalValue> found = new ArrayList<>();
+    shared
+        .settings()
+        .forEach((name, wanted) -> {
+          String value = forAllRoles.get(name);
+          Source source = Source.ALTER_ROLE_ALL;
+          if (value == null) {
+            value = commandLine.get(name);
+            source = Source.AGENT;
+          }
+          if (value == null) {
+            // The agent withdraws a value of its own as soon as it has seen the user's.
+            value = altered.isManaged(name) ? wanted : files.unescaped(name);
+            source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
+          }
+          boolean same =
+              ArchiveCommand.shared(value).equals(ArchiveCommand.shared(wanted))
+                  || (value.equals("on") && ServerConfiguration.isOn(wanted));
+          if (!same || source == Source.ALTER_ROLE_ALL) {
+            found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
+          }
+        });
+    return found;
   }
 
   /** Splits settings of the form {@code name=value}. */

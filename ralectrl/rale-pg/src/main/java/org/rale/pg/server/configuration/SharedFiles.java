@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,10 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.ConfigurationReport.LocalValue;
-import org.rale.agentkeys.ConfigurationReport.Source;
 import org.rale.agentkeys.SharedConfiguration;
 import org.rale.pg.config.Sibling;
-import org.rale.pg.host.AutoConf;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
@@ -26,7 +23,6 @@ import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.RemoteSite;
 import org.rale.pg.host.Runner;
-import org.rale.pg.managers.ServerConfiguration;
 import org.rale.pg.server.configuration.RulesUpdate.Consent;
 import org.rale.pg.server.session.SqlSession;
 
@@ -54,14 +50,10 @@ public final class SharedFiles {
   private final Host host;
   private final ConfigurationKeeper keeper;
   private final BooleanSupplier replacingData;
+  private final SharedSecrets secrets;
 
   /** The last version that this agent has written. */
   private SharedConfiguration written = SharedConfiguration.NONE;
-
-  /** The last version that had secrets, as it is stored and as it is meant. */
-  private SharedConfiguration encrypted = SharedConfiguration.NONE;
-
-  private SharedConfiguration decrypted = SharedConfiguration.NONE;
 
   /** The pg_hba.conf in which {@link #hiddenRules} were found. */
   private String examined = "";
@@ -76,9 +68,6 @@ public final class SharedFiles {
 
   /** Whether pg_hba.conf was left alone at the last attempt. */
   private boolean editedRules;
-
-  /** The last version from the other site whose seal was right. */
-  private RemoteSite.@Nullable Shared genuine;
 
   private SharedEffect effect = SharedEffect.UNKNOWN;
 
@@ -112,14 +101,19 @@ public final class SharedFiles {
     this.host = host;
     this.keeper = keeper;
     this.replacingData = replacingData;
+    this.secrets = new SharedSecrets(host);
+  }
+
+  public SharedSecrets secrets() {
+    return secrets;
   }
 
   /** Returns why this version would keep the server from starting or committing; empty if not. */
   public String test(SharedConfiguration shared) {
     try {
-      SharedConfiguration plain = decrypt(shared.effective());
+      SharedConfiguration plain = secrets.decrypt(shared.effective());
       if (plain.isEncrypted()) {
-        return undecrypted(plain);
+        return SharedSecrets.undecrypted(plain);
       }
       Texts present = read();
       boolean changesRules = !plain.rules().equals(currentRules);
@@ -172,10 +166,10 @@ public final class SharedFiles {
     editedRules = false;
     try {
       Texts present = restrictArchiving();
-      if (!isGenuine(stored)) {
+      if (!secrets.isGenuine(stored)) {
         return failure(NOT_GENUINE);
       }
-      SharedConfiguration plain = decrypt(shared);
+      SharedConfiguration plain = secrets.decrypt(shared);
       currentRules = plain.rules();
       boolean chosen = stored.seal() != null || currentRules.equals(proposedRules);
       RulesUpdate update = update(present);
@@ -209,30 +203,13 @@ public final class SharedFiles {
       boolean looks = reloadDue || (!effect.overrides().isEmpty() && effectInterval.due());
       Outcome outcome = looks ? bringIntoEffect(shared) : new Outcome.Applied();
       return plain.isEncrypted() && outcome instanceof Outcome.Applied
-          ? failure(undecrypted(plain))
+          ? failure(SharedSecrets.undecrypted(plain))
           : outcome;
     } catch (IOException e) {
       return failure(OperationException.of(e).text());
     } catch (OperationException e) {
       return failure(e.text());
     }
-  }
-
-  /** Returns whether an administrator or a server of this database has stored the version. */
-  public boolean isGenuine(RemoteSite.Shared stored) throws IOException, OperationException {
-    if (stored.seal() == null || stored.equals(genuine)) {
-      return true;
-    } else if (!SecretCipher.read(host, new Runner(host))
-        .accepts(stored.version(), stored.seal())) {
-      return false;
-    }
-    genuine = stored;
-    return true;
-  }
-
-  /** See {@link SecretCipher#seal}. */
-  public String seal(SharedConfiguration version) throws IOException, OperationException {
-    return SecretCipher.read(host, new Runner(host)).seal(version);
   }
 
   public boolean hasBlock() throws IOException, OperationException {
@@ -288,7 +265,7 @@ public final class SharedFiles {
     int localRules = 0;
     try {
       if (current.revision() != 0 && current.error().isEmpty()) {
-        localValues = localValues(decrypt(shared));
+        localValues = effect.localValues(host, keeper.settings(), secrets.decrypt(shared));
         localValues.forEach(local -> overrides.add(local.name()));
         overrides.addAll(effect.overrides());
         String rules =
@@ -326,37 +303,6 @@ public final class SharedFiles {
   private boolean hasLaterVersionThan(SharedConfiguration version) {
     String file = Disk.read(host.data().file("postgresql.conf"));
     return SharedBlock.succession(file, version) == SharedBlock.Succession.OUTDATED;
-  }
-
-  /** The sources are tried in the order of their precedence in PostgreSQL. */
-  private List<LocalValue> localValues(SharedConfiguration shared) throws IOException {
-    ServerConfiguration files = keeper.settings();
-    AutoConf altered = host.data().autoConf();
-    Map<String, String> commandLine =
-        SharedEffect.byName(host.settings().serverOptions(host.version()));
-    List<LocalValue> found = new ArrayList<>();
-    shared
-        .settings()
-        .forEach((name, wanted) -> {
-          String value = effect.forAllRoles().get(name);
-          Source source = Source.ALTER_ROLE_ALL;
-          if (value == null) {
-            value = commandLine.get(name);
-            source = Source.AGENT;
-          }
-          if (value == null) {
-            // The agent withdraws a value of its own as soon as it has seen the user's.
-            value = altered.isManaged(name) ? wanted : files.unescaped(name);
-            source = altered.get(name) == null ? Source.FILES : Source.ALTER_SYSTEM;
-          }
-          boolean same =
-              ArchiveCommand.shared(value).equals(ArchiveCommand.shared(wanted))
-                  || (value.equals("on") && ServerConfiguration.isOn(wanted));
-          if (!same || source == Source.ALTER_ROLE_ALL) {
-            found.add(new LocalValue(name, Secrets.isSecret(name, value) ? "" : value, source));
-          }
-        });
-    return found;
   }
 
   /**
@@ -402,33 +348,6 @@ public final class SharedFiles {
             && !keeper.settings().path("data_directory", data, "").equals(data)
         ? settings
         : ArchiveCommand.restrictToAgents(settings);
-  }
-
-  /** The texts that were encrypted with another key stay encrypted. */
-  private SharedConfiguration decrypt(SharedConfiguration stored)
-      throws IOException, OperationException {
-    if (!stored.isEncrypted()) {
-      return stored;
-    } else if (!stored.equals(encrypted) || decrypted.isEncrypted()) {
-      SharedConfiguration plain = SecretCipher.read(host, new Runner(host)).decrypt(stored);
-      Optional<String> fault = plain.fault();
-      if (fault.isPresent()) {
-        throw new OperationException(fault.get());
-      }
-      encrypted = stored;
-      decrypted = plain;
-    }
-    return decrypted;
-  }
-
-  private static String undecrypted(SharedConfiguration plain) {
-    List<String> lacking = new ArrayList<>(plain.encryptedSettings());
-    if (plain.hasEncryptedRule()) {
-      lacking.add("the access rules");
-    }
-    return ("could not decrypt %s, because the database has another key, as after pg_upgrade; set"
-            + " that again, or run rale-pg config import on a server whose files have it")
-        .formatted(String.join(", ", lacking));
   }
 
   private RulesUpdate update(Texts present) throws IOException {

@@ -98,7 +98,7 @@ final class SecretsJobIT {
       SharedFiles files, long number, long madeAt, String name, String value) throws Exception {
     SharedConfiguration version =
         new SharedConfiguration(number, madeAt, "", Map.of(name, value), List.of());
-    return new RemoteSite.Shared(version, files.seal(version));
+    return new RemoteSite.Shared(version, files.secrets().seal(version));
   }
 
   private static SharedConfiguration version(
