@@ -70,8 +70,9 @@ public record Roster(String system, Map<String, Address> servers, SharedSettings
   }
 
   /**
-   * Returns the roster according to the store. One that may be out of date only adds servers, and
-   * later settings. The settings of another database's cluster are dropped.
+   * Returns the roster according to the store. A restored store can add servers, but not remove
+   * them. Of two changes to a setting, the later one counts. The settings of another database's
+   * cluster are dropped.
    */
   public Roster updatedBy(ClusterState state) {
     SharedSettings stored =

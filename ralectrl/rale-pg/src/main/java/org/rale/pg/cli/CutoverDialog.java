@@ -200,7 +200,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
               ConfigCompletion.Overrides.WARN)
           .run(admin);
       dialog.warn(
-          "the access rules are no longer shared, so that the backup's take effect: after the"
+          "stopped sharing the access rules, so that those of the backup take effect; after the"
               + " restore, run rale-pg config import-rules on the primary");
     } catch (Failure e) {
       // The agents keep the backup's rules anyway, and check then asks what to do.

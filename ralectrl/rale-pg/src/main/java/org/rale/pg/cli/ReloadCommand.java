@@ -43,8 +43,8 @@ final class ReloadCommand extends ChangeCommand {
   }
 
   /**
-   * Returns false if raled answers. Otherwise the edit may be the very one that frees this server
-   * from a shared value, or that corrects its way to raled.
+   * Returns false if raled answers. A reload must work without raled, because the edit may correct
+   * raled's address, or exempt this server from a shared value.
    */
   private static boolean reloadsWithoutStore(
       Dialog dialog, CommandContext context, ClusterAdmin admin) throws Failure {

@@ -88,7 +88,7 @@ final class Freshness {
 
   /**
    * Returns how far the standby is behind the primary, apart from what its delay explains; {@link
-   * RoleStatus#UNKNOWN_LAG} if the primary's position, as last heard, can no longer be believed.
+   * RoleStatus#UNKNOWN_LAG} if the last known position of the primary is out of date.
    */
   long lagBytes(Observation seen, Server.Standby standby, long primaryLsn) {
     long ttlMs = seen.policy().ttlMs();

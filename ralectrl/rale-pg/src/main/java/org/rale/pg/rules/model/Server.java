@@ -112,8 +112,8 @@ public sealed interface Server {
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
    * @param delayed whether recovery_min_apply_delay is set
    * @param syncNamesEmpty whether synchronous_standby_names is empty, or will be after a reload
-   * @param walEnd where the last record in pg_wal ends. It is 0 unless the standby is delayed, and
-   *     can get no more WAL from a source
+   * @param walEnd where the last record in pg_wal ends. It is 0 unless the standby is delayed and
+   *     cannot receive more WAL
    */
   record Standby(
       Vitals vitals,

@@ -49,7 +49,10 @@ public final class RuleList {
     return rules.stream().filter(each -> !each.isSameAs(rule)).map(AccessRule::text).toList();
   }
 
-  /** Returns the rules before this one that treat some of its connections differently. */
+  /**
+   * Returns the earlier rules that overlap with this one, and that have another method or other
+   * options.
+   */
   public List<AccessRule> exceptionsTo(AccessRule rule) {
     return rules.stream()
         .takeWhile(each -> !each.isSameAs(rule))
