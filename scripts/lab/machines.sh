@@ -61,6 +61,12 @@ lab_make() {
   if ((EUID == 0)); then
     lab_user=postgres lab_group=postgres
     id postgres >/dev/null 2>&1 || lab_user=nobody lab_group=nogroup
+    setpriv --reuid "$lab_user" --regid "$lab_group" --clear-groups test -r "$lab_root/raled/target/raled.jar" || {
+      printf '%s: the servers run as %s, who cannot read %s: move it to a directory such as /opt, or run this without root\n' \
+        "$lab_name" "$lab_user" "$lab_root" >&2
+      rmdir "$lab_work"
+      return 1
+    }
     chown "$lab_user:$lab_group" "$lab_work"
   fi
   chmod 755 "$lab_work"
