@@ -60,7 +60,8 @@ final class DrillJobIT {
     // What the files say instead is neither a mistake nor a reason for a restart.
     assertThat(server.sql("select name from pg_file_settings where " + Configuration.HAS_ERROR))
         .isEmpty();
-    server.await("it has read its settings", () -> !server.poll().notes().settings().isEmpty());
+    server.awaitBackground(
+        "it has read its settings", () -> !server.poll().notes().settings().isEmpty());
     assertThat(server.poll().notes().pendingRestart()).isEmpty();
 
     server.stop();

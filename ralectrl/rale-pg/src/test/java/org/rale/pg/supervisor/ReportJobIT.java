@@ -113,14 +113,15 @@ final class ReportJobIT {
       throws Exception {
     TestServer server = cluster.primary(Layout.PLAIN, "archive_command = 'push hunter2'");
     server.sql("alter role current_user set random_page_cost = 9");
-    server.await("it reports", () -> !server.poll().notes().effective().isEmpty());
+    server.awaitBackground("it reports", () -> !server.poll().notes().effective().isEmpty());
     server.sql("alter system set statement_timeout = 90000");
     server.configure("random_page_cost = 1.10");
     server.configure("log_disconnections = yes");
     server.configure("lock_timeout = 2000");
     server.configure("app.limit = 7");
     server.sql("select pg_reload_conf()");
-    server.await("it reports again", () -> server.poll().notes().effective().contains("app.limit"));
+    server.awaitBackground(
+        "it reports again", () -> server.poll().notes().effective().contains("app.limit"));
 
     Report.Notes notes = server.poll().notes();
     EffectiveConfiguration found = EffectiveConfiguration.parse(notes.effective());
@@ -151,7 +152,7 @@ final class ReportJobIT {
     server.await(
         "the new slot is logged",
         () -> Files.readString(log).contains("pg_create_physical_replication_slot"));
-    server.await(
+    server.awaitBackground(
         "it reports the server's own value",
         () -> server.poll().notes().settings().contains("pgaudit.log=all"));
 

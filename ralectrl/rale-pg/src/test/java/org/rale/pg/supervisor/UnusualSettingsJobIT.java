@@ -225,7 +225,7 @@ final class UnusualSettingsJobIT {
 
   private static void assertRoutineWorks(TestCluster cluster, TestServer server, TestServer peer)
       throws Exception {
-    server.await(
+    server.awaitBackground(
         "it reports its settings",
         () -> server.poll().notes().settings().contains("max_connections=20"));
     server.await("it has read its roles", () -> server.host().roles().size() == 2);
