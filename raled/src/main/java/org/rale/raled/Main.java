@@ -206,7 +206,7 @@ public record Main(
       out.println("ok      configuration " + file.get());
       // The exit code of a start that fails for this reason: the configuration is correct, but the
       // machine is not ready.
-      return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
+      return Preflight.check(config, file.get(), pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
     FreshStart fresh = new FreshStart(file.get(), config, !options.exitWhenDone, terminal, err);
     Optional<String> skipped = Optional.empty();
@@ -216,6 +216,7 @@ public record Main(
       } else if (options.forceNewCluster) {
         skipped = fresh.force(options.confirm);
       } else if (!options.rejoin) {
+        Preflight.requireFixedPlace(config, file.get());
         OneTimeOption.forget(config.dataDirectory());
       }
     } catch (StartException e) {

@@ -1,6 +1,7 @@
 package org.rale.settings;
 
 import java.io.File;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -66,6 +67,14 @@ public final class ConfigText {
       parser.line();
     }
     return parser.lines;
+  }
+
+  /** Returns a path as a value for the file, with quotes if it needs them. */
+  public static String written(Path path) {
+    String text = path.toString();
+    return text.matches("[A-Za-z0-9/._-]+")
+        ? text
+        : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("${", "$${") + '"';
   }
 
   /** Reads one setting, comment or empty line, with its line end. */

@@ -1,5 +1,7 @@
 package org.rale.ralectrl.setup;
 
+import static org.rale.settings.ConfigText.written;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -73,7 +75,7 @@ public record NodeFile(
   /** Whether the configuration has the layout of INIT and JOIN, even if it was edited since. */
   public static boolean isOfSetup(Machine machine) throws IOException {
     String text = read(machine.config());
-    return text.contains(HEADER) || text.contains(quoted(machine.tls("ca.key")));
+    return text.contains(HEADER) || text.contains(written(machine.tls("ca.key")));
   }
 
   private static String read(Path file) throws IOException {
@@ -102,7 +104,7 @@ public record NodeFile(
 
   public void write(Machine machine) throws Failure, IOException {
     String socket =
-        machine.socket().map(path -> "communication_socket = " + quoted(path) + "\n").orElse("");
+        machine.socket().map(path -> "communication_socket = " + written(path) + "\n").orElse("");
     String text =
         """
         # store/CONFIGURATION.md explains every key.
@@ -139,15 +141,15 @@ public record NodeFile(
                 // raled warns of an address without a port.
                 httpPort == 0 ? "#" : "",
                 httpPort,
-                quoted(data),
-                quoted(machine.home().resolve("log")),
+                written(data),
+                written(machine.home().resolve("log")),
                 socket,
                 machine.packaged() ? "0660" : "0600",
-                quoted(machine.tls("ca.crt")),
-                quoted(machine.tls("node.crt")),
-                quoted(machine.tls("node.key")),
-                quoted(machine.tls("ca.key")),
-                quoted(machine.tls("secret")));
+                written(machine.tls("ca.crt")),
+                written(machine.tls("node.crt")),
+                written(machine.tls("node.key")),
+                written(machine.tls("ca.key")),
+                written(machine.tls("secret")));
     machine.writeConfig(withHeader(text));
   }
 
@@ -164,13 +166,6 @@ public record NodeFile(
               ? withHeader(edited.substring(edited.indexOf('\n') + 1))
               : edited);
     }
-  }
-
-  private static String quoted(Path path) {
-    String text = path.toString();
-    return text.matches("[A-Za-z0-9/._-]+")
-        ? text
-        : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("${", "$${") + '"';
   }
 
   private static String withHeader(String text) {

@@ -45,6 +45,11 @@ final class BootstrapRule {
     return Optional.empty();
   }
 
+  /** Returns true for {@code cluster_size = 1}, which only the C project's files have. */
+  static boolean declaresSingleNode(Settings settings) {
+    return text(settings, "cluster_size").equals("1");
+  }
+
   private static String text(Settings settings, String key) {
     return ConfigKeys.find(key).map(settings::text).orElseThrow();
   }

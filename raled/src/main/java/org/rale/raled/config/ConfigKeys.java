@@ -174,7 +174,8 @@ final class ConfigKeys {
           "path",
           Kinds.PATH,
           "./" + RaledConf.defaultOf("path"),
-          "The data directory, with cluster.db; created if missing.");
+          "The data directory, with cluster.db; created if missing. It must be absolute for"
+              + " cluster_members, bootstrap_cluster or a restore to form a cluster in it.");
   static final ConfigKey<Long> MAX_SIZE =
       DATA.define(
           "max_size",

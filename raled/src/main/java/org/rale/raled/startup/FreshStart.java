@@ -22,6 +22,7 @@ import org.rale.clusterdb.RevisionGap;
 import org.rale.clusterdb.StandardInput;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.config.RelativeData;
 import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
@@ -57,6 +58,7 @@ public record FreshStart(
    */
   public Optional<String> restore(Path backup, @Nullable FileChannel opened, boolean replace)
       throws StartException {
+    Preflight.refuseIfPresent(RelativeData.refusalToRestore(config));
     Preflight.requireFreePorts(config);
     if (!replace
         && config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
@@ -28,6 +29,7 @@ import org.rale.clusterdb.LostFile;
 import org.rale.raled.config.LogConfig;
 import org.rale.raled.config.LogDestination;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.config.RelativeData;
 import org.rale.raled.io.BindAddress;
 import org.rale.raled.io.Hint;
 import org.rale.raled.io.NativeCode;
@@ -63,10 +65,14 @@ public final class Preflight {
     @Nullable String problem() throws IOException, StartException;
   }
 
-  /** Prints one line for each check. Returns true if all have passed. */
-  public static boolean check(NodeConfig config, Path pidFile, PrintStream out) {
+  /**
+   * Prints one line for each check. Returns true if all have passed.
+   *
+   * @param file the source of {@code config}
+   */
+  public static boolean check(NodeConfig config, Path file, Path pidFile, PrintStream out) {
     Preflight preflight = new Preflight(config, out);
-    preflight.run(pidFile);
+    preflight.run(file, pidFile);
     return preflight.firstProblem == null;
   }
 
@@ -82,6 +88,20 @@ public final class Preflight {
           "the node could not start, so nothing was changed: " + preflight.firstProblem + ".",
           Hint.sentence(
               "If raled is still running, stop it first; otherwise correct the configuration"));
+    }
+  }
+
+  /**
+   * Refuses an ordinary start that would form a cluster wherever the working directory is. Called
+   * before any file is created, since a {@code cluster.db} would let the next attempt pass.
+   */
+  public static void requireFixedPlace(NodeConfig config, Path file) throws StartException {
+    refuseIfPresent(RelativeData.refusalToStart(config, file));
+  }
+
+  static void refuseIfPresent(Optional<String> refusal) throws StartException {
+    if (refusal.isPresent()) {
+      throw new StartException(ExitCode.USAGE, refusal.get());
     }
   }
 
@@ -114,13 +134,13 @@ public final class Preflight {
     report("control socket " + config.controlSocket(), () -> socket(config.controlSocket()));
   }
 
-  private void run(Path pidFile) {
+  private void run(Path file, Path pidFile) {
     config
         .security()
         .tls()
         .ifPresent(credentials -> report("certificate " + credentials, () -> null));
     ports();
-    report("data directory " + config.dataDirectory(), this::dataDirectory);
+    report("data directory " + config.dataDirectory(), () -> dataDirectory(file));
     warnOfLowSpace();
     controlSocket();
     if (config.logging().all().stream().anyMatch(log -> log.destination() == LogDestination.FILE)) {
@@ -176,7 +196,8 @@ public final class Preflight {
     }
   }
 
-  private @Nullable String dataDirectory() throws StartException {
+  private @Nullable String dataDirectory(Path file) throws StartException {
+    requireFixedPlace(config, file);
     requireOwnData(config);
     try {
       LostFile.requireResolved(config.dataDirectory());

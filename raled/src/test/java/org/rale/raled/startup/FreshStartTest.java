@@ -371,6 +371,56 @@ class FreshStartTest {
     assertThat(keptFiles()).isEmpty();
   }
 
+  private void makePathRelative() throws IOException {
+    Path relative = Path.of("").toAbsolutePath().relativize(data);
+    Files.writeString(
+        config, Files.readString(config).replace("path = " + data, "path = " + relative));
+  }
+
+  private void followThePrintedLine() throws IOException {
+    String line = err().substring(err().lastIndexOf("path = ")).strip();
+    Files.writeString(config, Files.readString(config).replaceFirst("(?m)^path = .*", line));
+  }
+
+  @Test
+  void startThatWouldFormAClusterUnderARelativePathCreatesNothing() throws Exception {
+    configure("cluster_members = 1:one:127.0.0.1:7400:7401\n");
+    makePathRelative();
+    assertThat(run(null, "--validate")).isZero();
+    assertThat(run(null, "--check")).isEqualTo(ExitCode.FAILED);
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("FAILED  data", "path = " + data);
+    assertThat(run(null)).isEqualTo(ExitCode.USAGE);
+    assertThat(started()).isFalse();
+    assertThat(data).doesNotExist();
+
+    followThePrintedLine();
+    assertThat(run(null)).isZero();
+    assertThat(started()).isTrue();
+  }
+
+  @Test
+  void rejoinIsNotRefusedForARelativePath() throws Exception {
+    configure("bootstrap_cluster = true\n");
+    makePathRelative();
+    assertThat(run(null, "--rejoin")).isEqualTo(ExitCode.USAGE);
+    assertThat(err()).contains("no member of its cluster is known");
+  }
+
+  @Test
+  void restoreUnderARelativePathNeedsDataThere() throws Exception {
+    String backup = backup().toString();
+    makePathRelative();
+    assertThat(run(null, "--restore", backup, "--replace")).isEqualTo(ExitCode.USAGE);
+    assertThat(run(null, "--restore", backup, "--exit-when-done")).isEqualTo(ExitCode.USAGE);
+    assertThat(data).doesNotExist();
+
+    followThePrintedLine();
+    assertThat(run(null, "--restore", backup)).isZero();
+    makePathRelative();
+    assertThat(run(null, "--restore", backup, "--replace")).isZero();
+    assertThat(newCluster().table().size()).isEqualTo(1);
+  }
+
   @Test
   void restoreMarksEachRalePgClusterAsRestored() throws Exception {
     Path backup = backup("pg/a/system", "pg/b/system", "pg/c/node/system", "pg/d/other");

@@ -59,7 +59,7 @@ class MoveIT {
         rale_port = %d
         dstore_port = %d
         cluster_members = %s
-        path = data
+        path = %s
         log_directory = log
         communication_socket = %s
         shared_secret = "a secret that all of these nodes share"
@@ -73,6 +73,7 @@ class MoveIT {
                 machines.ports(node).rale(),
                 machines.ports(node).dstore(),
                 String.join(", ", members),
+                machines.file(file, "data"),
                 machines.file(file, "raled.sock")));
     Files.setPosixFilePermissions(
         machines.config(file), PosixFilePermissions.fromString("rw-------"));
