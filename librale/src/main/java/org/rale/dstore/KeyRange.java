@@ -64,8 +64,15 @@ public record KeyRange(Bytes from, @Nullable Bytes end) {
     return contains(other.from) || other.contains(from);
   }
 
+  /** Returns the keys that are in both ranges; an {@link #isEmpty} range if there are none. */
+  public KeyRange intersection(KeyRange other) {
+    Bytes highest = from.compareTo(other.from) >= 0 ? from : other.from;
+    boolean endsFirst = end != null && (other.end == null || end.compareTo(other.end) <= 0);
+    return new KeyRange(highest, endsFirst ? end : other.end);
+  }
+
   /** Returns the smallest range that contains both. */
-  KeyRange span(KeyRange other) {
+  public KeyRange span(KeyRange other) {
     Bytes lowest = from.compareTo(other.from) <= 0 ? from : other.from;
     if (end == null || other.end == null) {
       return new KeyRange(lowest, null);

@@ -154,6 +154,18 @@ class ScriptCommandsTest {
     }
   }
 
+  @Test
+  void importLeavesAClusterThatIsSetUpMeanwhile() throws IOException {
+    String theirs =
+        "{'status':'ok','count':1,'revision':8,'items':[{'key':'pg/main/sync','value':'pg1 -',"
+            + "'revision':8,'created_revision':8,'version':1}]}";
+    try (FakeServer server = server(NO_KEYS, NO_KEYS, WRITTEN, theirs)) {
+      String file = "{'items':[{'key':'pg/main/a','value':''},{'key':'pg/main/z','value':''}]}";
+      assertThat(load(server, file).exit()).isEqualTo(5);
+      assertThat(server.requests()).noneMatch(request -> request.contains("PUT"));
+    }
+  }
+
   /** An export of the keys 1000, 1001 and so on. */
   private static String export(int keys) {
     return IntStream.range(1000, 1000 + keys)

@@ -1,5 +1,6 @@
 package org.rale.pg;
 
+import org.rale.agentkeys.KeyLikeness;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -400,6 +401,18 @@ final class FrozenServersTest {
     readKeys();
   }
 
+  /** IMPORT and DELETE protect only the keys that they recognize. */
+  private static void requireRecognized(String key, String value) {
+    String path = key.split("/", 3)[2];
+    boolean fleeting = path.matches("(settings/|turn/|request|handover|switchover|poolers).*");
+    assertThat(
+            key.startsWith(ClusterState.ROOT)
+                ? KeyLikeness.of(path, value)
+                : KeyLikeness.ofConfiguration(path, value))
+        .as(key + " = " + value)
+        .isGreaterThanOrEqualTo(fleeting ? KeyLikeness.NAME : KeyLikeness.PLAUSIBLE);
+  }
+
   private void readKeys() throws Exception {
     Map<String, StoredValue> own = new HashMap<>();
     for (String line : Files.readAllLines(home.resolve("contents"))) {
@@ -408,6 +421,7 @@ final class FrozenServersTest {
         String key = reply.text("key");
         String path = key.replaceFirst("^pg/main/", "");
         keys.put(key, new StoredValue(reply.number("revision"), reply.text("value")));
+        requireRecognized(key, reply.text("value"));
         if (!path.equals(key)) {
           own.put(path, StoredValue.read(path, reply.number("revision"), reply.text("value")));
         }

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.rale.InstalledFiles;
-import org.rale.bytes.Bytes;
 import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.KeptConnection;
 import org.rale.client.connection.RangePages;
@@ -27,22 +26,26 @@ import org.rale.request.ErrorCode;
 
 final class ImportCommand implements Subcommand {
   private static final Option OVERWRITE =
-      Option.flag("Replace the values of keys that have others.", "--overwrite");
+      Option.flag("Replace other values, and take the keys off their leases.", "--overwrite");
+  private static final Option FORCE =
+      Option.flag("Write the keys of rale-pg too, and those below its clusters' prefixes.", "--force");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "IMPORT",
         "load the keys that KEYS has exported",
-        List.of("ralectrl [GLOBAL OPTIONS] IMPORT [--overwrite] FILE"),
+        List.of("ralectrl [GLOBAL OPTIONS] IMPORT [--overwrite] [--force] FILE"),
         List.of(
             "Checks the whole output of KEYS --values --output json, and then writes its keys in"
-                + " batches. Keys that were on a lease, and those of rale-pg, are skipped. Without"
-                + " --overwrite, keys that have other values keep them, and the exit code is 5.",
+                + " batches. Keys that were on a lease, and those of rale-pg, are skipped.",
+            "The exit code is 5 if any other key is left out. Without --overwrite, a key keeps"
+                + " another value or a lease. A lock that is held always stays. Without --force,"
+                + " nothing is written below the prefix of a cluster that rale-pg has in the store.",
             "An interrupted import says what it has written, and can be repeated. --timeout"
                 + " limits each request."),
         new Syntax.Positions("FILE", "The exported keys, or - for standard input."),
-        List.of(OVERWRITE));
+        List.of(OVERWRITE, FORCE));
   }
 
   @Override
@@ -59,7 +62,7 @@ final class ImportCommand implements Subcommand {
         KeptConnection kept = new KeptConnection();
         SignalHandlers signals = new SignalHandlers()) {
       ClusterClient client = new ClusterClient(servers, context.access(), timeout, kept);
-      Import job = new Import(client, pages, arguments.has(OVERWRITE));
+      Import job = new Import(client, pages, arguments.has(OVERWRITE), arguments.has(FORCE));
       SignalHandlers.ENDING.forEach(
           (name, number) -> signals.on(name, () -> job.interrupt(number)));
       report(job.run(file), context.output());
@@ -74,41 +77,66 @@ final class ImportCommand implements Subcommand {
   }
 
   private static void report(Import.Result result, Output output) throws Failure, IOException {
+    int kept = result.kept().count() + result.locks().count();
+    int forAgents = result.ofAgents().count() + result.intruding().count();
     if (output.isJson()) {
       JsonLine json = JsonLine.object().field("written", result.written());
-      json.field("unchanged", result.unchanged()).field("kept", result.kept());
-      json.field("skipped_leased", result.leased()).field("skipped_rale_pg", result.ofAgents());
+      json.field("unchanged", result.unchanged()).field("kept", kept);
+      json.field("skipped_leased", result.leased()).field("skipped_rale_pg", forAgents);
       output.line(json.end());
     } else {
       output.line(
           "written %d, unchanged %d, kept %d, skipped %d"
-              .formatted(
-                  result.written(),
-                  result.unchanged(),
-                  result.kept(),
-                  result.leased() + result.ofAgents()));
+              .formatted(result.written(), result.unchanged(), kept, result.leased() + forAgents));
       if (result.leased() > 0) {
         output.note(
             "skipped %s on a lease, which would have become permanent"
                 .formatted(keys(result.leased())));
       }
-      if (result.ofAgents() > 0) {
+      if (result.ofAgents().count() > 0) {
         output.note(
-            "skipped %s of rale-pg, which could promote a stale server"
-                .formatted(keys(result.ofAgents())));
+            "skipped %s of rale-pg, such as %s, which could promote a stale server"
+                .formatted(keys(result.ofAgents().count()), Quoted.of(result.ofAgents().first())));
       }
     }
     if (result.truncated()) {
       output.warning("the file has only the first keys of its listing, which had a --limit");
     }
-    Bytes kept = result.firstKept();
-    if (kept != null) {
+    int all = kept + result.intruding().count();
+    requireNone(
+        result.intruding(),
+        all,
+        "left out %s below the prefix of a cluster that rale-pg has in this store",
+        "Give the keys other names in the file. Use --force only if that cluster no longer exists.");
+    requireNone(
+        result.kept(),
+        all,
+        "the store has other values or leases for %s, which were kept",
+        "Use --overwrite to replace them.");
+    requireNone(
+        result.locks(),
+        all,
+        "the store has locks in place of %s, which were kept",
+        "Repeat the command when their holders have ended.");
+  }
+
+  /**
+   * @param all the number of keys that were left out for any reason that is an error
+   * @param message has %s in place of the keys
+   */
+  private static void requireNone(Import.Omitted omitted, int all, String message, String hint)
+      throws Failure {
+    if (omitted.count() > 0) {
+      String others =
+          all == omitted.count()
+              ? "All other keys were imported."
+              : "In all, %s did not arrive.".formatted(keys(all));
       throw Failure.of(
           ExitCode.REVISION_MISMATCH,
           ErrorCode.REVISION_MISMATCH,
-          "the store has other values for %s, which were kept".formatted(keys(result.kept())),
-          List.of("The first is %s. All other keys were imported.".formatted(Quoted.of(kept))),
-          "Use --overwrite to replace them.");
+          message.replace("%s", keys(omitted.count())),
+          List.of("The first is %s. %s".formatted(Quoted.of(omitted.first()), others)),
+          hint);
     }
   }
 

@@ -1,5 +1,6 @@
 package org.rale.ralectrl.doctor;
 
+import org.rale.agentkeys.KeyLikeness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -45,7 +46,10 @@ final class PostgresCheck {
     Check search = new Check(NAME);
     try {
       for (String name : names(store, ClusterState.ROOT, RALE_PG, search)) {
-        findings.addAll(ralePg(name, new ClusterStore(store, name).read(), nodes));
+        ClusterState state = new ClusterStore(store, name).read();
+        if (KeyLikeness.isCertain(state)) {
+          findings.addAll(ralePg(name, state, nodes));
+        }
       }
       for (String name : names(store, "/service/", PATRONI, search)) {
         search.warning(

@@ -1,51 +1,103 @@
 package org.rale.ralectrl.keys;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.ClusterState;
-import org.rale.agentkeys.SharedConfiguration;
 import org.rale.bytes.Bytes;
 import org.rale.client.connection.ListElement;
 import org.rale.client.connection.RangeCursor;
 import org.rale.client.connection.RangePages;
 import org.rale.client.output.Failure;
+import org.rale.client.output.Quoted;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.StepResult.KeyItem;
+import org.rale.request.ErrorCode;
 
 /**
- * The keys of rale-pg: those below pg/CLUSTER/ and pg-config/CLUSTER/. They say which server has
- * every commit, so an old copy of them, or their loss, can get a stale server promoted.
+ * Finds the keys of rale-pg in the store. They say which server has every commit, so an old copy of
+ * them, or their loss, can get a stale server promoted.
  */
 public final class AgentKeys {
-  private static final List<Bytes> ROOTS =
-      List.of(Bytes.utf8(ClusterState.ROOT), Bytes.utf8(SharedConfiguration.ROOT));
-
   private AgentKeys() {}
 
-  static boolean include(Bytes key) {
-    for (Bytes root : ROOTS) {
-      if (key.startsWith(root)) {
-        return key.toText().indexOf('/', root.length()) >= 0;
-      }
-    }
-    return false;
-  }
-
-  /** Returns one such key that exists and has the prefix; null if there is none. */
+  /** Returns one such key that has the prefix; null if there is none. */
   public static @Nullable Bytes find(Bytes prefix, RangePages pages) throws Failure {
-    for (Bytes root : ROOTS) {
-      if (root.startsWith(prefix) || prefix.startsWith(root)) {
-        KeyRange both = KeyRange.startingWith(root.startsWith(prefix) ? root : prefix);
-        RangeCursor keys = new RangeCursor(pages, both, /* values= */ false, Integer.MAX_VALUE, 0);
-        for (ListElement each = keys.next(); each != null; each = keys.next()) {
-          Bytes key = each.decode().key();
-          if (include(key)) {
-            // The rest of the reply is not read.
-            pages.close();
-            return key;
-          }
+    for (String root : ClusterKey.ROOTS) {
+      KeyRange rest =
+          KeyRange.startingWith(prefix).intersection(KeyRange.startingWith(Bytes.utf8(root)));
+      for (Bytes found = firstNamed(rest, pages); found != null; found = firstNamed(rest, pages)) {
+        Bytes cluster = Objects.requireNonNull(ClusterKey.of(found)).cluster();
+        if (isCluster(cluster, pages)) {
+          return found;
         }
+        Bytes next = KeyRange.startingWith(directory(root, cluster)).end();
+        rest = new KeyRange(Objects.requireNonNull(next), rest.end());
       }
     }
     return null;
+  }
+
+  /** Returns the first key of the range whose name rale-pg uses. */
+  private static @Nullable Bytes firstNamed(KeyRange range, RangePages pages) throws Failure {
+    RangeCursor keys = new RangeCursor(pages, range, /* values= */ false, Integer.MAX_VALUE, 0);
+    for (ListElement each = keys.next(); each != null; each = keys.next()) {
+      Bytes key = each.decode().key();
+      ClusterKey parts = ClusterKey.of(key);
+      if (parts != null && parts.hasAgentName()) {
+        // The rest of the reply is not read.
+        pages.close();
+        return key;
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether rale-pg uses the directories of this name. */
+  static boolean isCluster(Bytes cluster, RangePages pages) throws Failure {
+    ClusterEvidence evidence = new ClusterEvidence();
+    for (String root : ClusterKey.ROOTS) {
+      Bytes directory = directory(root, cluster);
+      KeyRange range = KeyRange.startingWith(directory);
+      RangeCursor keys = new RangeCursor(pages, range, /* values= */ true, Integer.MAX_VALUE, 0);
+      try {
+        for (ListElement each = keys.next(); each != null; each = keys.next()) {
+          KeyItem found = each.decode();
+          ClusterKey key = ClusterKey.of(found.key());
+          if (key != null) {
+            evidence.add(key, found.item().value());
+          }
+          if (evidence.proves(cluster)) {
+            pages.close();
+            return true;
+          }
+        }
+      } catch (Failure e) {
+        if (e.code() != ErrorCode.FORBIDDEN) {
+          throw e;
+        } else if (root.equals(ClusterState.ROOT)) {
+          throw unknown(directory, e);
+        }
+        // An application's role rarely covers pg-config/, and a cluster has keys in pg/ as well.
+      }
+    }
+    return evidence.shows(cluster);
+  }
+
+  private static Failure unknown(Bytes directory, Failure refusal) {
+    return Failure.of(
+        refusal.exitCode(),
+        refusal.code(),
+        "could not check whether rale-pg uses the keys below " + Quoted.of(directory),
+        List.of(refusal.sentence()),
+        "Log in as a user who may read them, or add --force if they are your own.");
+  }
+
+  private static Bytes directory(String root, Bytes cluster) {
+    byte[] name = new byte[root.length() + cluster.length() + 1];
+    Bytes.utf8(root).copyTo(name, 0);
+    cluster.copyTo(name, root.length());
+    name[name.length - 1] = '/';
+    return Bytes.wrap(name);
   }
 }

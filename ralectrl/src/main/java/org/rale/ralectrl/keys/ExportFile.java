@@ -1,5 +1,6 @@
 package org.rale.ralectrl.keys;
 
+import java.io.CharConversionException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +36,7 @@ public final class ExportFile implements Closeable {
   /** A string is read whole before its length is checked, so this bounds the memory. */
   private static final int MAX_STRING_CHARS = 20_000_000;
 
-  private final JsonFactory json =
+  private static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
               StreamReadConstraints.builder()
@@ -82,21 +83,28 @@ public final class ExportFile implements Closeable {
     }
   }
 
-  /** Copies a stream, which can be read only once, to a temporary file. */
+  /** Checks a stream, which can be read only once, and copies it to a temporary file. */
   public static ExportFile copyOf(String name, InputStream input, Path directory) throws Failure {
+    StreamCopy copy = new StreamCopy(input, directory);
     try {
-      FileChannel copy = TemporaryFile.open(directory);
       try {
-        input.transferTo(Channels.newOutputStream(copy));
-      } catch (IOException e) {
+        parse(name, copy, _ -> accept(name, copy));
+        return new ExportFile(name, accept(name, copy));
+      } catch (Failure e) {
         copy.close();
-        throw e;
+        List<String> details = List.of(Import.NOTHING_WRITTEN);
+        throw Failure.of(e.exitCode(), e.code(), e.text(), details, e.hint());
       }
-      return new ExportFile(name, copy);
     } catch (IOException e) {
-      throw Failure.failed(
-          "could not copy %s to a temporary file in %s: %s".formatted(name, directory, e),
-          "Specify a plain file, or set TMPDIR to a directory with enough room.");
+      throw unreadable(name, e);
+    }
+  }
+
+  private static FileChannel accept(String name, StreamCopy copy) throws Failure {
+    try {
+      return copy.accept();
+    } catch (IOException e) {
+      throw unreadable(name, e);
     }
   }
 
@@ -107,11 +115,19 @@ public final class ExportFile implements Closeable {
 
   /** Shows each item to the visitor, and fails where the file is invalid. */
   void read(Visitor visitor) throws Failure {
-    try (JsonParser parser =
-        json.createParser(
-            ObjectReadContext.empty(), Channels.newInputStream(content.position(0)))) {
+    try {
+      truncated = parse(name, Channels.newInputStream(content.position(0)), visitor);
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  /** Returns whether the export says that it is truncated. */
+  private static boolean parse(String name, InputStream input, Visitor visitor) throws Failure {
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), input)) {
       require(parser, parser.nextToken() == JsonToken.START_OBJECT, "it is not a JSON object");
       boolean hasItems = false;
+      boolean truncated = false;
       while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
         String member = parser.currentName();
         JsonToken token = parser.nextToken();
@@ -127,17 +143,17 @@ public final class ExportFile implements Closeable {
       }
       require(parser, hasItems, "it has no list \"items\"");
       require(parser, parser.nextToken() == null, "text follows the JSON object");
+      return truncated;
     } catch (UnexpectedEndOfInputException e) {
-      throw invalid("it is incomplete");
+      throw invalid(name, "it is incomplete");
     } catch (JacksonIOException e) {
       throw unreadable(name, Objects.requireNonNull(e.getCause()));
     } catch (JacksonException e) {
       String place =
           e.getLocation() == null ? "" : " (at byte " + e.getLocation().getByteOffset() + ")";
       // The parser does not know where in a stream of bytes the enclosing value began.
-      throw invalid(e.getOriginalMessage().replaceFirst(" \\(for \\w+ starting at .*", "") + place);
-    } catch (IOException e) {
-      throw unreadable(name, e);
+      String fault = e.getOriginalMessage().replaceFirst(" \\(for \\w+ starting at .*", "");
+      throw invalid(name, fault + place);
     }
   }
 
@@ -192,6 +208,10 @@ public final class ExportFile implements Closeable {
   }
 
   Failure invalid(String fault) {
+    return invalid(name, fault);
+  }
+
+  private static Failure invalid(String name, String fault) {
     return Failure.of(
         ExitCode.USAGE,
         ErrorCode.BAD_REQUEST,
@@ -201,6 +221,13 @@ public final class ExportFile implements Closeable {
   }
 
   private static Failure unreadable(String name, IOException e) {
+    if (e instanceof StreamCopy.NoItem || e instanceof CharConversionException) {
+      return invalid(name, Objects.requireNonNullElse(e.getMessage(), "it is not text"));
+    } else if (e instanceof StreamCopy.NotWritten) {
+      return Failure.failed(
+          "could not copy %s to a temporary file %s".formatted(name, e.getMessage()),
+          "Specify a plain file, or set TMPDIR to a directory with enough room.");
+    }
     return Failure.usage(
         "could not read %s: %s".formatted(name, e), "Specify a file, or - for standard input.");
   }

@@ -1,5 +1,8 @@
 package org.rale.ralectrl.keys;
 
+import org.rale.agentkeys.KeyLikeness;
+import org.rale.dstore.Item;
+import org.rale.ralectrl.lock.LockedRun;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,9 +44,13 @@ public final class Import {
   /** How often a batch is tried while other clients change its keys. */
   private static final int MAX_ATTEMPTS = 20;
 
+  static final String NOTHING_WRITTEN = "Nothing was written.";
+
   private final ClusterClient client;
   private final RangePages pages;
   private final boolean overwrite;
+  private final boolean force;
+  private final ImportFilter filter = new ImportFilter();
 
   private final List<Entry> batch = new ArrayList<>();
   private int batchBytes;
@@ -56,40 +63,65 @@ public final class Import {
 
   private int written;
   private int unchanged;
-  private int kept;
+  private Omitted kept = Omitted.NONE;
+  private Omitted locks = Omitted.NONE;
+  private Omitted intruding = Omitted.NONE;
   private int leased;
-  private int ofAgents;
-  private @Nullable Bytes firstKept;
+  private Omitted ofAgents = Omitted.NONE;
   private @Nullable Bytes lastDone;
 
   /**
    * What has become of the file's keys.
    *
    * @param unchanged those that had the value already
-   * @param kept those that keep another value
+   * @param kept those that keep another value, or a lease
+   * @param locks those that were not overwritten because they are locks that someone holds
    * @param leased those skipped because they were on a lease
-   * @param ofAgents those skipped because they are {@link AgentKeys}
+   * @param ofAgents those skipped because rale-pg has written them
+   * @param intruding those skipped because rale-pg uses their directory in the store
    * @param truncated whether the export had left keys out
    */
   public record Result(
       int written,
       int unchanged,
-      int kept,
-      @Nullable Bytes firstKept,
+      Omitted kept,
+      Omitted locks,
       int leased,
-      int ofAgents,
+      Omitted ofAgents,
+      Omitted intruding,
       boolean truncated) {}
 
-  /** A key of the batch as it is in the store. */
-  private record Stored(long revision, long lease, boolean hasValue) {}
+  /**
+   * The keys that were not written for one reason.
+   *
+   * @param first empty if there are none
+   */
+  public record Omitted(int count, Bytes first) {
+    static final Omitted NONE = new Omitted(0, Bytes.EMPTY);
+
+    Omitted plus(Bytes key) {
+      return new Omitted(count + 1, count == 0 ? key : first);
+    }
+  }
+
+  /**
+   * A key of the batch as it is in the store.
+   *
+   * @param same whether it is permanent, and has the file's value
+   */
+  private record Stored(long revision, boolean same, boolean lock) {
+    static final Stored MISSING = new Stored(0, false, false);
+  }
 
   /**
    * @param overwrite whether to replace other values
+   * @param force whether to write the keys of rale-pg, and those in its directories
    */
-  public Import(ClusterClient client, RangePages pages, boolean overwrite) {
+  public Import(ClusterClient client, RangePages pages, boolean overwrite, boolean force) {
     this.client = client;
     this.pages = pages;
     this.overwrite = overwrite;
+    this.force = force;
   }
 
   /** Makes {@link #run} fail before its next batch. Any thread may call this. */
@@ -108,7 +140,7 @@ public final class Import {
     } catch (Failure e) {
       throw stopped(e);
     }
-    return new Result(written, unchanged, kept, firstKept, leased, ofAgents, file.isTruncated());
+    return new Result(written, unchanged, kept, locks, leased, ofAgents, intruding, file.isTruncated());
   }
 
   /** Finds what only the whole file shows. */
@@ -122,8 +154,16 @@ public final class Import {
       requireNoSignal();
       sorted &= previous.compareTo(entry.key()) < 0;
       previous = entry.key();
-      boolean skipped = entry.leased() || AgentKeys.include(entry.key());
-      if (!skipped && (longest == null || entry.value().length() > longest.value().length())) {
+      if (!force) {
+        filter.note(entry);
+      }
+      if (force || ClusterKey.of(entry.key()) == null) {
+        measure(entry);
+      }
+    }
+
+    void measure(Entry entry) {
+      if (!entry.leased() && (longest == null || entry.value().length() > longest.value().length())) {
         longest = entry;
       }
     }
@@ -141,6 +181,15 @@ public final class Import {
         }
       });
     }
+    if (filter.isConcerned()) {
+      file.read(entry -> {
+        requireNoSignal();
+        filter.lookUp(entry, pages);
+        if (!filter.isOfAgents(entry) && !filter.intrudes(entry)) {
+          survey.measure(entry);
+        }
+      });
+    }
     Entry longest = survey.longest;
     if (longest != null) {
       // The server applies its max_value_size to a condition too, and this changes nothing.
@@ -150,8 +199,8 @@ public final class Import {
   }
 
   private void add(Entry entry) throws Failure {
-    if (AgentKeys.include(entry.key())) {
-      ofAgents++;
+    if (filter.isOfAgents(entry)) {
+      ofAgents = ofAgents.plus(entry.key());
       return;
     }
     if (entry.leased()) {
@@ -170,7 +219,7 @@ public final class Import {
     if (batch.isEmpty()) {
       return;
     }
-    boolean done = allMissing && writeUnread();
+    boolean done = allMissing && batch.stream().noneMatch(filter::intrudes) && writeUnread();
     for (int attempt = 0; !done && !write(read()); attempt++) {
       if (attempt == MAX_ATTEMPTS) {
         throw Failure.of(
@@ -226,10 +275,23 @@ public final class Import {
     RangeCursor cursor = new RangeCursor(pages, range, /* values= */ true, 2 * wanted.size(), 0);
     for (ListElement each = cursor.next(); each != null; each = cursor.next()) {
       KeyItem found = each.decode();
-      boolean same = Objects.equals(found.item().value(), wanted.get(found.key()));
-      stored.put(found.key(), new Stored(found.item().revision(), found.item().lease(), same));
+      Item item = found.item();
+      boolean permanent = item.lease() == 0;
+      boolean same = permanent && Objects.equals(item.value(), wanted.get(found.key()));
+      stored.put(found.key(), new Stored(item.revision(), same, !permanent && isLock(found)));
+      if (!force) {
+        filter.noteStored(found.key(), item.value());
+      }
     }
     return !cursor.isTruncated();
+  }
+
+  /** Returns whether a key, which is on a lease, is that of a running LOCK or agent. */
+  private static boolean isLock(KeyItem found) {
+    ClusterKey key = ClusterKey.of(found.key());
+    return key == null
+        ? found.key().startsWith(Bytes.utf8(LockedRun.PREFIX))
+        : key.likeness(found.item().value()) == KeyLikeness.CERTAIN;
   }
 
   /** Returns false if a key has changed since it was read. */
@@ -237,27 +299,40 @@ public final class Import {
     requireNoSignal();
     List<Compare> conditions = new ArrayList<>();
     List<TxnOp> puts = new ArrayList<>();
-    List<Bytes> others = new ArrayList<>();
     for (Entry entry : batch) {
-      Stored now = stored.getOrDefault(entry.key(), new Stored(0, 0, false));
-      if (now.revision() == 0 || (overwrite && !now.hasValue())) {
+      Stored now = stored.getOrDefault(entry.key(), Stored.MISSING);
+      if (isToWrite(entry, now)) {
         conditions.add(
             Compare.number(entry.key(), Target.REVISION, Relation.EQUAL, now.revision()));
-        // Without its lease, the key would become permanent.
-        puts.add(new TxnOp.Put(entry.key(), entry.value(), now.lease()));
-      } else if (!now.hasValue()) {
-        others.add(entry.key());
+        puts.add(new TxnOp.Put(entry.key(), entry.value(), /* lease= */ 0));
       }
     }
     if (!puts.isEmpty() && !transact(conditions, puts)) {
       return false;
     }
     allMissing = stored.isEmpty();
-    written += puts.size();
-    kept += others.size();
-    unchanged += batch.size() - puts.size() - others.size();
-    firstKept = firstKept == null && !others.isEmpty() ? others.get(0) : firstKept;
+    batch.forEach(entry -> count(entry, stored.getOrDefault(entry.key(), Stored.MISSING)));
     return true;
+  }
+
+  /** Never overwrites a lock: without its lease, it would outlast its holder. */
+  private boolean isToWrite(Entry entry, Stored now) {
+    return !filter.intrudes(entry)
+        && (now.revision() == 0 || (overwrite && !now.same() && !now.lock()));
+  }
+
+  private void count(Entry entry, Stored now) {
+    if (isToWrite(entry, now)) {
+      written++;
+    } else if (now.same()) {
+      unchanged++;
+    } else if (filter.intrudes(entry)) {
+      intruding = intruding.plus(entry.key());
+    } else if (now.lock()) {
+      locks = locks.plus(entry.key());
+    } else {
+      kept = kept.plus(entry.key());
+    }
   }
 
   private boolean transact(List<Compare> conditions, List<TxnOp> steps) throws Failure {
@@ -291,7 +366,7 @@ public final class Import {
               .formatted(
                   Quoted.of(batch.get(0).key()), Quoted.of(batch.get(batch.size() - 1).key())));
     } else if (lastDone == null) {
-      details.add("Nothing was written.");
+      details.add(NOTHING_WRITTEN);
     }
     String hint =
         unknown || cause.hint() == null

@@ -1,5 +1,11 @@
 package org.rale.ralectrl.keys;
 
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.request.Limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,6 +56,41 @@ class ExportFileTest {
       file.read(entries::add);
     }
     assertThat(entries).hasSize(1);
+  }
+
+  /** The directory for the copy is missing, so an attempt to copy would be another failure. */
+  @ParameterizedTest
+  @ValueSource(strings = {"\0", "\0\0\1\0", "y\n", " ", "{'log':1}\n", "{'items':[{'kind':1},"})
+  void longStreamThatIsNoExportIsRefusedBeforeItIsCopied(String unit) {
+    assertThatThrownBy(() -> ExportFile.copyOf("it", longer("", unit), directory.resolve("none")))
+        .hasMessageStartingWith("could not import it: ");
+  }
+
+  @Test
+  void copyEndsWhereTheItemsDo() {
+    assertThatThrownBy(() -> ExportFile.copyOf("it", longer("{'items':[" + ITEM, " "), directory))
+        .hasMessageEndingWith("more than 12 MB without an item");
+  }
+
+  @Test
+  void streamOfTheLongestItemsIsCopiedWhole() throws Exception {
+    String item = "{'key':'k','value':'" + "\\u0001".repeat(Limits.MAX_VALUE_BYTES) + "'}";
+    String export = "{'items':[" + item + "," + item + "]}";
+    List<ExportFile.Entry> entries = new ArrayList<>();
+    try (ExportFile file = ExportFile.copyOf("it", stream(export), directory)) {
+      file.read(entries::add);
+    }
+    assertThat(entries).hasSize(2);
+    assertThatThrownBy(() -> ExportFile.copyOf("it", stream(export), directory.resolve("none")))
+        .hasMessageStartingWith("could not copy it to a temporary file in ");
+  }
+
+  private static InputStream stream(String json) {
+    return new ByteArrayInputStream(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static InputStream longer(String head, String unit) {
+    return stream(head + unit.repeat((13 << 20) / unit.length()));
   }
 
   private ExportFile open(String json) throws IOException, Failure {

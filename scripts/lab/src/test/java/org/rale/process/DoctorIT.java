@@ -23,7 +23,8 @@ class DoctorIT {
       cluster.secure(home.resolve("ca"));
       cluster.form();
       Daemon node = cluster.follower();
-      cluster.put("pg/main/system", "1");
+      cluster.put("pg/own/last", "db1");
+      cluster.put("pg/main/system", "7728554955324095161");
       cluster.put("pg/main/primary", "pg1");
       cluster.put("pg/main/node/pg1", "state=primary");
       cluster.put("pg/main/node/pg2", "state=replica streaming=1");

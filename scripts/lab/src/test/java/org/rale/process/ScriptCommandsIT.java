@@ -1,5 +1,7 @@
 package org.rale.process;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -100,8 +102,8 @@ class ScriptCommandsIT {
     String values = "ralectrl KEYS --values | cksum";
     String before = sh(0, values);
     node.ask("LEASE PUT " + grant() + " p/leased v");
-    node.ask("PUT pg/main/sync pg1");
-    node.ask("PUT pg-config/main/current 1");
+    node.ask("PUT pg/main/sync pg1 pg2");
+    node.ask("PUT pg-config/main/backup version=1 keep=3");
 
     sh(0, "ralectrl KEYS --values -o json >all");
     assertThat(sh(1, "ralectrl DELETE --prefix p")).contains("such as \"pg/main/sync\"");
@@ -119,11 +121,58 @@ class ScriptCommandsIT {
     assertThat(sh(5, "ralectrl IMPORT all"))
         .contains("written 1, unchanged 300, kept 2", "\"p/1\"");
     assertThat(node.ask("GET p/1")).isEqualTo("OK: newer");
-    assertThat(sh(0, "ralectrl IMPORT --overwrite all")).contains("written 2, unchanged 301");
-    assertThat(sh(0, values)).isEqualTo(before);
     assertThat(sh(0, "ralectrl LEASE time " + lease))
         .matches("lease \\d+ ends in [\\d.]+ s\n\"p/2\"\n");
+    assertThat(sh(0, "ralectrl IMPORT --overwrite all")).contains("written 2, unchanged 301");
+    assertThat(sh(0, values)).isEqualTo(before);
+    assertThat(sh(0, "ralectrl LEASE time " + lease)).matches("lease \\d+ ends in [\\d.]+ s\n");
     assertThat(sh(0, "ralectrl DELETE --prefix p")).isEqualTo("deleted 303\n");
+  }
+
+  @Test
+  void importAndDeletionProtectOnlyWhatIsRalePgs() throws Exception {
+    start(daemon());
+    String lease = grant();
+    String lock = "pg1 085f98c370720c99 " + lease;
+    node.ask("LEASE PUT " + lease + " pg/live/primary " + lock);
+    node.ask("PUT pg/live/notes mine");
+    node.ask("PUT pg/own/conninfo db1");
+    for (String key : new String[] {"lock/job", "pg/own/timeline"}) {
+      node.ask("LEASE PUT " + lease + " " + key + " 3");
+    }
+    export(
+        "pg-config/live/current=x",
+        "pg/live/notes=mine",
+        "pg/live/primary=db1",
+        "pg/old/notes=mine",
+        "pg/old/pause=pg1",
+        "pg/old/system=7728554955324095161",
+        "pg/own/last=db1",
+        "pg/own/primary=db1",
+        "pg/own/timeline=3",
+        "pg/part/sync=pg1 pg2");
+    assertThat(sh(5, "ralectrl IMPORT --overwrite export"))
+        .contains("written 4, unchanged 1, kept 0, skipped 5", "3 keys of rale-pg")
+        .contains("left out 2 keys below the prefix", "\"pg-config/live/current\"");
+    assertThat(sh(1, "ralectrl DELETE --prefix pg/")).contains("\"pg/live/primary\"");
+    assertThat(sh(0, "ralectrl DELETE --prefix pg/live/n")).isEqualTo("deleted 1\n");
+
+    export("lock/job=x", "pg/live/notes=new", "pg/live/primary=db1", "pg/part/sync=pg1 pg2");
+    assertThat(sh(5, "ralectrl IMPORT --overwrite --force export"))
+        .contains("written 2, unchanged 0, kept 2", "locks in place of 2 keys");
+    assertThat(node.ask("GET pg/live/primary")).isEqualTo("OK: " + lock);
+    assertThat(node.ask("LEASE REVOKE " + lease)).isEqualTo("OK: deleted 2");
+    assertThat(sh(1, "ralectrl DELETE --prefix pg/")).contains("\"pg/part/sync\"");
+    assertThat(sh(0, "ralectrl DELETE --prefix pg/o")).isEqualTo("deleted 5\n");
+  }
+
+  /** Writes the file "export", with items given as KEY=VALUE. */
+  private void export(String... items) throws IOException {
+    Files.writeString(
+        home.resolve("export"),
+        Stream.of(items)
+            .map(item -> "{\"key\":\"" + item.replace("=", "\",\"value\":\"") + "\"}")
+            .collect(Collectors.joining(",", "{\"items\":[", "]}")));
   }
 
   @Test
@@ -139,6 +188,10 @@ class ScriptCommandsIT {
           "ROLE ADD app",
           "ROLE GRANT app READWRITE a/",
           "ROLE GRANT app READWRITE p",
+          "ROLE ADD narrow",
+          "ROLE GRANT narrow READWRITE pg/own/",
+          "ROLE GRANT narrow READWRITE pg/main/app/",
+          "USER ADD eve secret narrow",
           "USER ADD bob secret app",
           "PUT ab theirs",
           "PUT pg-config/main/current 1"
@@ -153,6 +206,13 @@ class ScriptCommandsIT {
     String tooLong = "{\"key\":\"p\",\"value\":\"" + "v".repeat(2_000) + "\"}";
     assertThat(sh(1, load.formatted(tooLong))).contains("Nothing was written");
     assertThat(sh(0, load.formatted("{\"key\":\"p\",\"value\":\"\"}"))).contains("written 2");
+
+    String eve = "export RALE_API_KEY=eve:secret\nralectrl ";
+    export("pg/own/primary=db1");
+    sh(0, eve + "IMPORT export && ralectrl DELETE --prefix pg/own/");
+    export("pg/main/app/x=1");
+    assertThat(sh(1, eve + "IMPORT export")).contains("could not check", "Nothing was written");
+    sh(0, eve + "IMPORT --force export && ralectrl DELETE --prefix pg/main/app/");
 
     assertThat(sh(1, bob + "ralectrl DELETE --prefix a")).contains("may not write");
     assertThat(sh(1, bob + "ralectrl DELETE --prefix p --force")).contains("not an administrator");
