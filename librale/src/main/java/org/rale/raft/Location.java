@@ -13,6 +13,12 @@ public record Location(String host, int ralePort, int dstorePort) {
     return host.matches("(?i)127(\\.[0-9]+){3}|localhost") || Hosts.same(host, "::1");
   }
 
+  /** Checks whether two nodes at these locations would need the same port of one host. */
+  public boolean clashesWith(Location other) {
+    return Hosts.same(host, other.host)
+        && (ralePort == other.ralePort || dstorePort == other.dstorePort);
+  }
+
   /** Returns the same ports on another host. */
   public Location on(String otherHost) {
     return new Location(otherHost, ralePort, dstorePort);

@@ -76,8 +76,8 @@ public final class Admission {
       return refuse(
           view,
           Refusal.OTHER_CLUSTER,
-          "node %d is in cluster %016x and node %d in cluster %016x: REMOVE it there and empty its"
-              + " data directory before it can join here",
+          "node %d is in cluster %016x and node %d in cluster %016x: erase nothing until you know"
+              + " which of the two clusters has the right data",
           peer.nodeId(),
           peer.clusterId(),
           self.nodeId(),
@@ -90,9 +90,8 @@ public final class Admission {
           view,
           Refusal.OTHER_INCARNATION,
           "node %d is known with another cluster.db, and may have forgotten a vote: start it with"
-              + " raled --rejoin, or REMOVE %d and ADD it again, or put its own data directory"
-              + " back",
-          peer.nodeId(),
+              + " raled --rejoin, or put its own data directory back; a new node needs an unused"
+              + " node_id",
           peer.nodeId());
     }
     return Optional.empty();

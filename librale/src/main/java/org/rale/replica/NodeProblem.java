@@ -46,8 +46,8 @@ final class NodeProblem {
               ? Failures.faultyLog(self, LogFault.FORKED).text()
               : "the table of node "
                   + self
-                  + " differs from the leader's: compare state_hash in the STATUS of all nodes;"
-                  + " then REMOVE the odd one; empty its data directory; ADD it again";
+                  + " differs from the leader's: "
+                  + divergedHint(context);
       case "disk_full" -> context.disk.lack().map(lack -> cantWrite(self, lack)).orElse(null);
       case "heap_full" -> context.heap.problem();
       case "no_cluster" -> bootstrap.notFounded().text();
@@ -71,6 +71,15 @@ final class NodeProblem {
               + "; it is heard by datagrams alone and only LOCAL reads are answered here";
       default -> null;
     };
+  }
+
+  /** Says what to do if two tables differ. Only a third one shows which of them is wrong. */
+  static String divergedHint(NodeContext context) {
+    return context.membership().size() < 3
+        ? "erase nothing; with two nodes only their data shows which is right: compare the output"
+            + " of ralectrl DB keys --values FILE"
+        : "compare state_hash in the STATUS of all nodes; then stop raled on the odd one and move"
+            + " its cluster.db away and run raled --rejoin --server HOST:PORT there";
   }
 
   private static String cantWrite(int self, Lack lack) {

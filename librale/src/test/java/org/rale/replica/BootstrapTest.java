@@ -127,7 +127,8 @@ final class BootstrapTest {
         node,
         "node 1 is in a cluster, and has not added this node: node 2 is known with another"
             + " cluster.db",
-        "if this node's disk was emptied, REMOVE 2 there and ADD it again");
+        "if this node's disk was emptied, restart it with raled --rejoin --server HOST:PORT, naming"
+            + " a member; a new node needs an unused node_id and an ADD");
   }
 
   @Test

@@ -10,6 +10,8 @@ import org.rale.raft.Membership;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
+import org.rale.wire.Handshake;
+import org.rale.wire.Identity;
 
 /** Follows the hints of refusals that real daemons can't easily be made to give. */
 final class MembershipHintsTest {
@@ -74,6 +76,57 @@ final class MembershipHintsTest {
         .isEqualTo(new Response.Added(2, true, false));
     assertThat(hint(node, commit(node, new Request.Add(3, "three", other, 7400, 7401))))
         .contains("ports of its own");
+  }
+
+  /** Lets time pass in which the leader hears only node 2. */
+  private static void missNode3(ManualReplica node) {
+    for (int tick = 0; tick < 100; tick++) {
+      node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
+      node.ticks(1);
+    }
+  }
+
+  @Test
+  void addWithAMembersIdAdvisesARemoveOnlyWhileThatMemberIsOffline() {
+    ManualReplica node = ManualReplica.inCluster().leading();
+    for (int id = 1; id <= 3; id++) {
+      assertThat(hint(node, commit(node, new Request.Add(id, "new", "10.0.0.9", 7400, 7401))))
+          .contains("is online", "unused node_id, such as 4, and an empty data directory")
+          .doesNotContain("REMOVE");
+    }
+    missNode3(node);
+    assertThat(hint(node, commit(node, new Request.Add(3, "new", "10.0.0.9", 7400, 7401))))
+        .contains("unused node_id")
+        .endsWith("REMOVE 3 first");
+  }
+
+  @Test
+  void secondProcessWithAnEmptyDiskDoesNotMakeALinkedMemberLookEmptied() {
+    ManualReplica node = ManualReplica.inCluster().leading();
+    node.turn(
+        new ReplicaInput.LinkRefused(
+            3,
+            new Handshake.Refused(
+                new Identity(ManualReplica.CLUSTER, 1, 101),
+                Handshake.Refusal.OTHER_INCARNATION,
+                "another cluster.db")));
+    assertThat(node.answer(commit(node, add(3)))).isEqualTo(new Response.Added(3, true, false));
+
+    // The link of a machine that has lost its power stays open for a while.
+    missNode3(node);
+    assertThat(hint(node, commit(node, add(3)))).isEqualTo("REMOVE 3 first, then ADD it again");
+  }
+
+  @Test
+  void nodeThatAClusterHasCalledIsToldToRejoinAndNotToFound() {
+    ManualReplica node = ManualReplica.inNoCluster();
+    assertThat(hint(node, node.submit(new Request.Remove(2)))).contains("adds itself");
+    node.link(2);
+    for (Request request : List.of(new Request.Remove(2), add(1))) {
+      assertThat(hint(node, node.submit(request)))
+          .contains("raled --rejoin --server", "unused node_id")
+          .doesNotContain("adds itself", "REMOVE");
+    }
   }
 
   @Test

@@ -338,7 +338,7 @@ public final class DaemonNode implements NodeLifecycle {
       node.submit(request, timeoutMs, status -> reply.accept(withProcess(status)));
     } else if (request instanceof Request.Add add) {
       node.submit(
-          connection, request, timeoutMs, end -> reply.accept(rotations.explainAdd(add.id(), end)));
+          connection, request, timeoutMs, end -> reply.accept(rotations.explainAdd(add, end)));
     } else {
       node.submit(connection, request, timeoutMs, reply);
     }

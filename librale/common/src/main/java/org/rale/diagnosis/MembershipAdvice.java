@@ -40,6 +40,10 @@ record MembershipAdvice(Cluster cluster) {
   /** Says how a node gets into a cluster, if none of the members is known. */
   static Cause.Step enter(ExaminedNode node) {
     boolean removed = node.text("state").equals("removed");
+    if (!node.text("called_by").isEmpty()) {
+      // The node founds no cluster, and says how it gets into the one that has called.
+      return Cause.Step.of(node.text("problem"));
+    }
     String rejoin = "If it belongs to a cluster, start it with raled --rejoin. ";
     if (Enrollment.of(node.status()) != Enrollment.BY_HAND) {
       return Cause.Step.of(

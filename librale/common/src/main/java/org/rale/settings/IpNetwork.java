@@ -58,6 +58,13 @@ public record IpNetwork(InetAddress address, int prefixBits) {
     }
   }
 
+  /** Returns the network as the configuration has it. */
+  @Override
+  public String toString() {
+    boolean single = prefixBits == address.getAddress().length * Byte.SIZE;
+    return address.getHostAddress() + (single ? "" : "/" + prefixBits);
+  }
+
   private static List<IpNetwork> parseList(String text) throws BadValueException {
     List<IpNetwork> networks = new ArrayList<>();
     for (String item : ValueSyntax.list(text)) {

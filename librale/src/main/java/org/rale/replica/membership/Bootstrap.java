@@ -54,6 +54,14 @@ public final class Bootstrap {
   private static final long REMIND_MS = 60_000;
   private static final long FIRST_REMINDER_MS = 5_000;
 
+  /**
+   * This node can't tell whether the member with its id is its former self or another node. A
+   * rejoin finds that out before it removes the member.
+   */
+  private static final String RETURN =
+      "if this node's disk was emptied, restart it with raled --rejoin --server HOST:PORT, naming a"
+          + " member; a new node needs an unused node_id and an ADD";
+
   private final NodeContext context;
   private final Operations operations;
   private final FoundingWait wait;
@@ -198,7 +206,17 @@ public final class Bootstrap {
    */
   public Failed notFounded() {
     if (!isListed()) {
-      return Failures.inNoCluster(context.nodeId());
+      return context
+          .links
+          .caller()
+          .map(caller ->
+              new Failed(
+                  ErrorCode.NOT_MEMBER,
+                  "node " + context.nodeId() + " is in no cluster",
+                  connected(caller),
+                  RETURN,
+                  0))
+          .orElseGet(() -> Failures.inNoCluster(context.nodeId()));
     }
     Optional<Member> ahead = others().stream().filter(node -> isInCluster(node.id())).findFirst();
     if (ahead.isPresent()) {
@@ -207,9 +225,7 @@ public final class Bootstrap {
       return Failures.notFounded(
           context.nodeId(),
           "node " + id + " is in a cluster, and has not added this node" + why,
-          "if this node's disk was emptied, REMOVE "
-              + context.nodeId()
-              + " there and ADD it again");
+          RETURN);
     }
     Optional<Identity> caller = context.links.caller();
     if (isFounder() && caller.isPresent()) {
@@ -272,9 +288,8 @@ public final class Bootstrap {
           "node "
               + other
               + " already belongs to a cluster, and this node's cluster.db is new: refusing to"
-              + " create a second cluster. REMOVE "
-              + context.nodeId()
-              + " there and ADD it again");
+              + " create a second cluster; "
+              + RETURN);
     }
   }
 
@@ -337,15 +352,17 @@ public final class Bootstrap {
     return new Failed(
         ErrorCode.MEMBERSHIP_REFUSED,
         "node " + context.nodeId() + " founds no cluster: it is known in another one",
-        String.format(
-            Locale.ROOT,
-            "node %d of cluster %016x has connected to it",
-            caller.nodeId(),
-            caller.clusterId()),
-        "send the ADD to node "
-            + caller.nodeId()
-            + ", after a REMOVE there if this node's disk was emptied",
+        connected(caller),
+        "send the ADD to node " + caller.nodeId() + "; " + RETURN,
         0);
+  }
+
+  private static String connected(Identity caller) {
+    return String.format(
+        Locale.ROOT,
+        "node %d of cluster %016x has connected to it",
+        caller.nodeId(),
+        caller.clusterId());
   }
 
   private static void compare(List<String> into, String what, Object given, Object configured) {

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.raft.Hosts;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Refusal;
@@ -101,11 +100,11 @@ public final class MembershipCoordinator {
           operation,
           Failures.refused(
               "node " + node.id() + " is a member with another address: " + address(same),
-              "REMOVE " + node.id() + " first"));
+              takenIdHint(node.id())));
       return;
     }
     for (Member other : now.members()) {
-      if (other.id() != node.id() && clashes(other, node)) {
+      if (other.id() != node.id() && other.location().clashesWith(node.location())) {
         operations.answer(
             operation,
             Failures.refused(
@@ -146,6 +145,25 @@ public final class MembershipCoordinator {
   }
 
   /**
+   * Says what to do about an ADD with a member's id. The usual cause is a copied configuration, so
+   * a REMOVE is advised only for a member that is offline. The new node's cluster.db has recorded
+   * the id, and can't be used with another.
+   */
+  private String takenIdHint(int id) {
+    int unused = 1;
+    while (context.membership().contains(unused)) {
+      unused++;
+    }
+    String another =
+        "to add another node, restart it with an unused node_id, such as "
+            + unused
+            + ", and an empty data directory";
+    return context.isOnline(id)
+        ? "that member is online, so keep it; " + another
+        : another + "; to replace that member, which is offline, REMOVE " + id + " first";
+  }
+
+  /**
    * Whether the ADD names a member by the loopback address that {@link MemberLocations} has since
    * replaced.
    */
@@ -157,17 +175,14 @@ public final class MembershipCoordinator {
         && added.location().on(known.host()).equals(known.location());
   }
 
+  /** The refused disk may be that of a second process, while the member itself is linked. */
   private boolean isEmptied(int id) {
-    return context
-        .links
-        .refusal(id)
-        .filter(refused -> refused.refusal() == Handshake.Refusal.OTHER_INCARNATION)
-        .isPresent();
-  }
-
-  private static boolean clashes(Member known, Member added) {
-    return Hosts.same(known.host(), added.host())
-        && (known.ralePort() == added.ralePort() || known.dstorePort() == added.dstorePort());
+    return !(context.links.isUp(id) && context.isOnline(id))
+        && context
+            .links
+            .refusal(id)
+            .filter(refused -> refused.refusal() == Handshake.Refusal.OTHER_INCARNATION)
+            .isPresent();
   }
 
   private static String address(Member member) {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import org.rale.client.config.NodeDescription;
 import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.ServerAddress;
+import org.rale.client.connection.ServerReply;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ParsedArguments;
@@ -74,15 +75,14 @@ final class AddCommand implements Subcommand {
     if (fromFile) {
       servers = fitServers(servers, request.id(), arguments.has(NEW_CLUSTER), command, context);
     }
-    send(request, servers, command, context);
-    AddedNodeCheck.run(request, context);
+    AddedNodeCheck.run(request, send(request, servers, command, context).already(), context);
   }
 
-  private static void send(
+  private static Response.Added send(
       Request.Add request, List<ServerAddress> servers, String command, CommandContext context)
       throws Failure, IOException {
     try {
-      add(request, servers, context);
+      return add(request, servers, context);
     } catch (Failure e) {
       if (e.code() == ErrorCode.MEMBERSHIP_REFUSED) {
         throw AddedNodeCheck.explained(
@@ -94,14 +94,14 @@ final class AddCommand implements Subcommand {
       ServerAddress member =
           RemovedNode.formerPeer(e, request.id(), servers, command, context)
               .orElseThrow(() -> Members.redirected(e, command, context));
-      send(request, List.of(member), command, context);
+      return send(request, List.of(member), command, context);
     }
   }
 
   /**
-   * Offers MOVE for a member that is added again at another address. The server advises a REMOVE,
-   * which suits a replacement, but which the only member refuses. Offers REMOVE for an offline
-   * member at the address of a new ID, where the server advises other ports.
+   * Offers MOVE for a member that is added again at another address, unless the ADD means another
+   * node with the same ID. Offers REMOVE for an offline member at the address of a new ID, where
+   * the server advises other ports.
    */
   private static Failure withRemedy(
       Failure refusal, Request.Add add, List<ServerAddress> servers, CommandContext context) {
@@ -120,7 +120,11 @@ final class AddCommand implements Subcommand {
                 .toList());
       }
       return members.stream()
-              .anyMatch(node -> node.id() == add.id() && !Hosts.same(node.host(), add.host()))
+                  .anyMatch(node ->
+                      node.id() == add.id()
+                          && !Hosts.same(node.host(), add.host())
+                          && (!node.online() || node.name().equals(add.name())))
+              && !AddedNodeCheck.isInNoCluster(add, context)
           ? refusal.with(
               List.of(
                   "If it has only moved, run on its machine instead: ralectrl MOVE --address "
@@ -165,6 +169,7 @@ final class AddCommand implements Subcommand {
     Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT).dividedBy(servers.size());
     List<ServerAddress> fit = new ArrayList<>();
     Failure silence = null;
+    boolean called = false;
     for (ServerAddress server : servers) {
       try {
         Response.StatusReport status =
@@ -172,6 +177,7 @@ final class AddCommand implements Subcommand {
                 .ask(new Request.Status())
                 .as(Response.StatusReport.class);
         boolean itself = status.number("node_id") == id;
+        called |= status.text("called_by") != null;
         if (founds ? itself : !itself || status.number("cluster_size") > 0) {
           fit.add(server);
         }
@@ -197,17 +203,20 @@ final class AddCommand implements Subcommand {
         : Failure.replied(
             ErrorCode.NOT_MEMBER,
             "the server is node %d itself, which is in no cluster".formatted(id),
-            List.of("For the first node of a new cluster, add --new-cluster."),
+            // A node that a cluster has called refuses to found another.
+            called ? List.of() : List.of("For the first node of a new cluster, add --new-cluster."),
             Members.sendToMember(command),
             null);
   }
 
-  private static void add(Request.Add request, List<ServerAddress> servers, CommandContext context)
+  private static Response.Added add(
+      Request.Add request, List<ServerAddress> servers, CommandContext context)
       throws Failure, IOException {
+    ServerReply answer =
+        new ClusterClient(servers, context.access(), context.timeout(CommandContext.LONG_TIMEOUT))
+            .ask(request);
     context.show(
-        servers,
-        request,
-        CommandContext.LONG_TIMEOUT,
+        answer,
         Response.Added.class,
         reply -> {
           context
@@ -220,6 +229,7 @@ final class AddCommand implements Subcommand {
             context.output().note(foundedNote(reply.id()));
           }
         });
+    return answer.as(Response.Added.class);
   }
 
   /** Warns of a likely mistake: the ADD was sent to the new node instead of to a member. */

@@ -25,7 +25,11 @@ final class AddedNodeCheck {
 
   private AddedNodeCheck() {}
 
-  static void run(Request.Add added, CommandContext context) throws Failure, IOException {
+  /**
+   * @param already whether the node was a member before, so that the ADD has recorded nothing
+   */
+  static void run(Request.Add added, boolean already, CommandContext context)
+      throws Failure, IOException {
     List<String> doubts;
     try (SingleServerClient node = connect(added, context)) {
       doubts =
@@ -49,8 +53,23 @@ final class AddedNodeCheck {
       context
           .output()
           .hint(
-              "To correct a member, REMOVE it and ADD it again. In a cluster that INIT has made, it"
-                  + " must JOIN instead.");
+              already
+                  ? "The ADD has changed nothing. LIST shows what the cluster has recorded."
+                  : "To correct node %d, REMOVE it and ADD it again. In a cluster that INIT has made, it must JOIN instead. MOVE changes a member's address."
+                      .formatted(added.id()));
+    }
+  }
+
+  /**
+   * Checks whether a node without a cluster answers at the address, not a member that has moved.
+   */
+  static boolean isInNoCluster(Request.Add add, CommandContext context) {
+    try (SingleServerClient node = connect(add, context)) {
+      return "no_cluster"
+          .equals(node.ask(new Request.Status()).as(Response.StatusReport.class).text("state"));
+    } catch (Failure e) {
+      // Such a node gives a machine that it does not trust no STATUS.
+      return e.code() == ErrorCode.NOT_MEMBER;
     }
   }
 
@@ -65,9 +84,9 @@ final class AddedNodeCheck {
   }
 
   /**
-   * Corrects the refusal of a node that is in another cluster. The leader advises a REMOVE there
-   * and an empty data directory. It can't see that the node is the last member, which refuses that,
-   * or that the other cluster is at work, and may be the one to keep.
+   * Corrects the refusal of a node that is in another cluster. The leader can't see whether the
+   * node is the last member of that cluster, or whether that cluster is at work, and may be the one
+   * to keep.
    */
   static Failure explained(
       Failure refusal, Request.Add add, List<ServerAddress> servers, CommandContext context) {
@@ -104,8 +123,11 @@ final class AddedNodeCheck {
           List.of(
               "That cluster has %d keys. If the node joins this one, they remain only in its file cluster.db.old-TIME."
                   .formatted(node.number("keys"))),
-          "Stop node %d, and start it with: raled --config FILE --rejoin --replace --server %s"
-              .formatted(add.id(), String.join(",", addresses)),
+          "%s node %d, and start it with: raled --config FILE --rejoin --replace --server %s"
+              .formatted(
+                  node.number("keys") == 0 ? "Stop" : "Only if those keys are not needed, stop",
+                  add.id(),
+                  String.join(",", addresses)),
           refusal.json());
     } catch (Failure e) {
       // A node of another cluster does not trust the machines of this one.

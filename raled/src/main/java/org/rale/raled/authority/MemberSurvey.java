@@ -67,6 +67,11 @@ record MemberSurvey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
         .anyMatch(report -> report.member(member.id()).filter(NodeInfo::online).isPresent());
   }
 
+  /** Checks that the member neither answers nor is heard, so that a hint may offer its removal. */
+  boolean isDown(NodeInfo member) {
+    return !answers(member) && !isHeard(member);
+  }
+
   int highestId() {
     return members.stream().mapToInt(NodeInfo::id).max().orElse(0);
   }

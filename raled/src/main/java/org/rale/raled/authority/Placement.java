@@ -42,7 +42,15 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
     if (replaced != null && survey.answers(replaced)) {
       throw refusal(
           describe(replaced) + " is running, and a live member is never replaced",
-          "choose another --name or address, or stop that member first");
+          replaced.name().equals(join.replace())
+              ? "choose another --name or address, or stop that member first"
+              : "choose another --name or address");
+    }
+    if (replaced != null && survey.isHeard(replaced)) {
+      throw new RefusalException(
+          ErrorCode.TIMEOUT,
+          describe(replaced) + " does not answer, but other members still hear it",
+          "try again when LIST shows it offline on all nodes");
     }
     // A member that does not answer may only be restarting.
     if (replaced != null && !replaced.name().equals(join.replace())) {
@@ -51,12 +59,6 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
           "if it is gone for good, use --replace "
               + replaced.name()
               + "; otherwise choose another --name or address");
-    }
-    if (replaced != null && survey.isHeard(replaced)) {
-      throw new RefusalException(
-          ErrorCode.TIMEOUT,
-          describe(replaced) + " does not answer, but other members still hear it",
-          "try again when LIST shows it offline on all nodes");
     }
     Set<String> taken = new HashSet<>();
     survey.members().stream()
@@ -101,7 +103,13 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
       throw refusal(
           "the name, the address and --replace point to different members: "
               + found.stream().map(Placement::describe).collect(Collectors.joining(", ")),
-          "choose another --name or address, or REMOVE one of them first");
+          found.stream()
+              .filter(survey::isDown)
+              .findFirst()
+              .map(down ->
+                  "choose another --name or address, or REMOVE %s first if it is gone for good"
+                      .formatted(down.id()))
+              .orElse("choose another --name or address"));
     }
     return found.isEmpty() ? null : found.get(0);
   }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.access.Invitations;
 import org.rale.access.Need;
 import org.rale.access.Users;
+import org.rale.raft.Location;
 import org.rale.raft.Member;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
@@ -43,6 +44,7 @@ import org.rale.request.AccessRequest.RotationStep.Phase;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Response.Field;
@@ -134,11 +136,16 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   }
 
   /** Tells the caller of a failed ADD the way back for a node that a rotation has locked out. */
-  public Response explainAdd(int nodeId, Response reply) {
+  public Response explainAdd(Request.Add add, Response reply) {
+    int nodeId = add.id();
+    Location at = new Location(add.host(), add.ralePort(), add.dstorePort());
     ClusterView now = view;
     if (formerMembersAtRotation > 0
         && now != null
         && !now.membership().contains(nodeId)
+        // The hint would have a member's data moved away.
+        && now.membership().members().stream()
+            .noneMatch(member -> member.location().clashesWith(at))
         // JOIN counts the IDs up, so a higher one is a new node's.
         && nodeId <= users.get().invitations().lastNodeId()
         && reply instanceof Failed failed
@@ -331,7 +338,9 @@ public final class Rotations implements KeyHandler, AutoCloseable {
         throw new RefusalException(
             ErrorCode.NODE_UNREACHABLE,
             member.name() + " does not answer, and could not return after a rotation",
-            "start it or REMOVE it, and run ralectrl ROTATE");
+            survey.isDown(member)
+                ? "start it or REMOVE it, and run ralectrl ROTATE"
+                : "other members still hear it: check its network, and run ralectrl ROTATE");
       } else if (report.text(FIELD).isEmpty()) {
         throw new RefusalException(
             ErrorCode.MEMBERSHIP_REFUSED,

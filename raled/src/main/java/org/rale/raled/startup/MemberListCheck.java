@@ -49,7 +49,13 @@ public final class MemberListCheck {
             !member.name().equals(own.name())
                 || member.ralePort() != own.ralePort()
                 || member.dstorePort() != own.dstorePort())
-        .map(member -> difference(own, member));
+        .map(member -> difference(own, member) + renaming(own, member));
+  }
+
+  private static String renaming(Founder own, Member member) {
+    return member.name().equals(own.name())
+        ? ""
+        : "; a member's name can't be changed, so set node_name = " + member.name();
   }
 
   private static String difference(Founder own, Member member) {
@@ -57,7 +63,7 @@ public final class MemberListCheck {
         Locale.ROOT,
         "the cluster knows node %d as %s with ports %d and %d, but the configuration has %s with %d"
             + " and %d: check that the data directory is this node's. New ports are recorded by"
-            + " themselves; to change the name, REMOVE the node and ADD it again",
+            + " themselves",
         member.id(),
         member.name(),
         member.ralePort(),

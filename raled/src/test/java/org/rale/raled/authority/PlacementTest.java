@@ -89,6 +89,28 @@ class PlacementTest {
         .hasMessageContaining("different members");
   }
 
+  private String hint(String name, int host, String replace) {
+    try {
+      return place(name, host, 7401, replace);
+    } catch (RefusalException e) {
+      return e.failure().hint();
+    }
+  }
+
+  @Test
+  void hintsOfferToStopReplaceOrRemoveOnlyAMemberThatIsNamedOrDown() {
+    assertThat(hint("new", 2, null)).isEqualTo("choose another --name or address");
+    assertThat(hint("new", 9, "pg2")).endsWith("stop that member first");
+    assertThat(hint("new", 3, null)).contains("--replace pg3");
+    assertThat(hint("pg2!", 3, null)).contains("REMOVE 3");
+    assertThat(hint("pg2!", 1, null)).doesNotContain("REMOVE");
+
+    // pg2 does not answer, but pg1 hears it.
+    survey = new MemberSurvey(MEMBERS, Map.of(1, CURRENT));
+    assertThat(hint("new", 2, null)).doesNotContain("--replace");
+    assertThat(hint("pg2!", 1, null)).doesNotContain("REMOVE");
+  }
+
   @Test
   void nodeIdIsAppendedToAHostNameThatIsTaken() throws Exception {
     assertThat(place("pg2", 9, 7401, null)).isEqualTo("4 pg2-4");

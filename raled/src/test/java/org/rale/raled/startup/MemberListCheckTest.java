@@ -26,6 +26,20 @@ class MemberListCheckTest {
   }
 
   @Test
+  void otherNameIsCorrectedInTheConfigurationAndNotByARemove() {
+    assertThat(
+            MemberListCheck.warningOfOwnEntry(new Founder(1, "one", "10.0.0.1", 7400, 7401), KNOWN)
+                .orElseThrow())
+        .endsWith("set node_name = node1")
+        .doesNotContain("REMOVE");
+    assertThat(
+            MemberListCheck.warningOfOwnEntry(
+                    new Founder(1, "node1", "10.0.0.1", 7400, 7409), KNOWN)
+                .orElseThrow())
+        .endsWith("New ports are recorded by themselves");
+  }
+
+  @Test
   void emptyListOrMembershipGivesNoWarning() {
     assertThat(MemberListCheck.warning(List.of(), KNOWN)).isEmpty();
     assertThat(MemberListCheck.warning(List.of(ONE), new Membership(List.of()))).isEmpty();

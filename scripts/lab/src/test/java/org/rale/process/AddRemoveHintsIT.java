@@ -158,7 +158,7 @@ class AddRemoveHintsIT {
     Files.delete(guest.clusterDb());
     guest.start();
     Until.holds("it is refused", () -> leader.ask(add(guest)).contains("its disk was emptied"));
-    assertThat(refused(guest, add(guest))).contains("send the ADD to node", "after a REMOVE there");
+    assertThat(refused(guest, add(guest))).contains("send the ADD to node", "raled --rejoin");
     done(leader, advice(refused(leader, add(guest)), "(REMOVE 4) first, then ADD it again"));
     done(leader, add(guest));
     hasJoined(guest);
@@ -170,6 +170,7 @@ class AddRemoveHintsIT {
     try (Daemon former = new Daemon(home.resolve("former"), 4).start()) {
       done(leader, add(former));
     }
+    Until.holds("it is offline", () -> leader.ask("LIST").contains("offline"));
     done(leader, advice(refused(leader, add(guest)), "(REMOVE 4) first"));
     done(leader, add(guest));
     hasJoined(guest);

@@ -83,7 +83,7 @@ class FoundingIT {
       founder.start();
       Until.holds(
           "it says so",
-          () -> founder.log().contains("refusing to create a second cluster. REMOVE 1 there"));
+          () -> founder.log().contains("refusing to create a second cluster; if this"));
       assertThat(founder.says("cluster_size", "0")).isTrue();
       assertThat(founder.says("voted_for", "-1")).isTrue();
       assertThat(cluster.node(2).ask("PUT k w")).isEqualTo("OK: w");
