@@ -40,6 +40,11 @@ public final class StartException extends Exception {
         exitCode, e.getMessage() + ". " + e.detail(), Hint.sentence(e.hint() + check), e);
   }
 
+  /** Returns the same failure with another hint. */
+  public StartException withHint(Hint other) {
+    return new StartException(exitCode, reason, other, getCause());
+  }
+
   public int exitCode() {
     return exitCode;
   }

@@ -82,7 +82,7 @@ record LocalData(
               ExitCode.USAGE,
               e.getMessage() + ", and is not deleted.",
               Hint.sentence(
-                  "If this is the node's data directory, delete the file and start raled with"
+                  "If this is the node's data directory, move the file away and start raled with"
                       + " --rejoin again"));
       case REFUSED -> throw StartException.of(ExitCode.BAD_DATA, e);
       case FOREIGN, BACKUP, NEWER_VERSION, LOCKED ->

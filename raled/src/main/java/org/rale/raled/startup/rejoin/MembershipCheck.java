@@ -2,13 +2,13 @@ package org.rale.raled.startup.rejoin;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import org.rale.bytes.Bytes;
 import org.rale.raft.Hosts;
 import org.rale.raft.Location;
 import org.rale.raled.io.Hint;
@@ -16,6 +16,7 @@ import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
+import org.rale.raled.startup.rejoin.NotAgreedException.Obstacle;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 
@@ -56,61 +57,76 @@ record MembershipCheck(
   Verdict ask() throws IOException, StartException {
     List<String> reasons = new ArrayList<>();
     List<StartException> unusable = new ArrayList<>();
+    List<Obstacle> obstacles = new ArrayList<>();
     for (MemberAddress server : servers) {
       try (VerifiedMember member =
           VerifiedMember.connect(client, server, self.id(), anyCluster ? 0 : clusterId)) {
         return askLeaderOf(member);
       } catch (IOException e) {
         reasons.add(server + ": " + e.getMessage());
+        obstacles.add(Obstacle.of(e));
       } catch (StartException e) {
         // Only this address may be wrong; another one may still lead to the right cluster.
         reasons.add(String.valueOf(e.getMessage()));
         unusable.add(e);
+        obstacles.add(Obstacle.OTHER);
       }
     }
     if (unusable.size() == servers.size()) {
       throw unusable.get(0);
     }
-    throw new IOException(String.join("; ", reasons));
+    throw new NotAgreedException(Collections.min(obstacles), String.join("; ", reasons));
   }
 
   private Verdict askLeaderOf(VerifiedMember member) throws IOException, StartException {
     if (member.leads()) {
       return askLeader(member);
     }
-    NodeInfo leader =
-        member.members().stream()
-            .filter(node -> node.role().equals("leader"))
-            .findFirst()
-            .orElseThrow(() -> new IOException("it has no leader"));
+    NodeInfo leader = member.leader();
     if (leader.id() == self.id()) {
-      throw new IOException("it still regards this node as the leader");
+      throw new NotAgreedException(Obstacle.OTHER, "it still regards this node as the leader");
     }
     MemberAddress address = new MemberAddress(leader.host(), leader.dstorePort());
     try (VerifiedMember leaderConnection =
         VerifiedMember.connect(client, address, self.id(), member.clusterId())) {
       if (!leaderConnection.leads()) {
-        throw new IOException("its leader, " + address + ", is no longer the leader");
+        throw new NotAgreedException(
+            Obstacle.OTHER, "its leader, " + address + ", is no longer the leader");
       }
       return askLeader(leaderConnection);
+    } catch (IOException e) {
+      // After a restore, only the first node may have been told to trust this address.
+      if (Obstacle.of(e) == Obstacle.ADDRESS && isAbsentAt(member)) {
+        return removeAt(member, anyIncarnation(), member.members());
+      }
+      throw e;
     }
   }
 
+  /** Only the leader knows whether a member is online, but any node knows who is a member. */
+  private boolean isAbsentAt(VerifiedMember member) throws IOException {
+    member.confirmLeader();
+    return member.members().stream().noneMatch(node -> node.id() == self.id());
+  }
+
   private Verdict askLeader(VerifiedMember leader) throws IOException, StartException {
-    // This read succeeds only if the node still leads. So its list of members is up to date.
-    leader.ask(new Request.Keys(Bytes.EMPTY, 1), VerifiedMember.TIMEOUT_MS);
+    leader.confirmLeader();
     List<NodeInfo> members = leader.members();
     Optional<NodeInfo> known = members.stream().filter(node -> node.id() == self.id()).findFirst();
-    List<MemberAddress> others = others(members);
     if (known.isPresent() && isAccepted(known.get())) {
-      return new Verdict(true, leader.clusterId(), others);
+      return new Verdict(true, leader.clusterId(), others(members));
     }
     if (known.isPresent() && clusterId != leader.clusterId() && !isSelf(known.get())) {
       throw possiblyOtherNode(leader, known.get());
     }
     long incarnation = known.isPresent() ? incarnationToRemove(known.get()) : anyIncarnation();
-    leader.ask(new Request.Remove(self.id(), incarnation), VerifiedMember.TIMEOUT_MS);
-    return new Verdict(false, leader.clusterId(), others);
+    return removeAt(leader, incarnation, members);
+  }
+
+  private Verdict removeAt(VerifiedMember server, long incarnation, List<NodeInfo> members)
+      throws IOException {
+    server.ask(new Request.Remove(self.id(), incarnation), VerifiedMember.TIMEOUT_MS);
+    return new Verdict(false, server.clusterId(), others(members));
   }
 
   private List<MemberAddress> others(List<NodeInfo> members) {
@@ -174,15 +190,19 @@ record MembershipCheck(
             self.ralePort(),
             self.dstorePort()),
         Hint.sentence(
-            "Correct --server or the configuration; if it was this one, REMOVE "
-                + known.id()
-                + " by hand, and --rejoin again"));
+            known.online()
+                ? "That member is online, so keep it. Correct --server, or give this node an unused"
+                    + " node_id and an empty data directory"
+                : "Correct --server or the configuration; if it was this one, REMOVE "
+                    + known.id()
+                    + " by hand, and --rejoin again"));
   }
 
   /** Returns the incarnation to remove, after checking that no running process uses it. */
   private long incarnationToRemove(NodeInfo known) throws IOException {
     if (known.online()) {
-      throw new IOException(
+      throw new NotAgreedException(
+          Obstacle.ID_ONLINE,
           "node "
               + known.id()
               + " is online there: another process runs under this id, or the cluster has not yet"

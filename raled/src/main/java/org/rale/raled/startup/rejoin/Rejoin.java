@@ -21,7 +21,6 @@ import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.Storage;
-import org.rale.raft.Member;
 import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
@@ -29,6 +28,7 @@ import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.startup.rejoin.NotAgreedException.Obstacle;
 import org.rale.request.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -168,9 +168,31 @@ public final class Rejoin {
           askUntilAgreed(
               new MembershipCheck(own, self(), clusterId, anyCluster, client, servers), own);
     } catch (IOException e) {
-      return startWithoutAgreement(own, e.getMessage());
+      return startWithoutAgreement(own, note, e);
+    } catch (StartException e) {
+      throw e.exitCode() == ExitCode.USAGE ? unlessOwnClusterWorks(own, servers, e) : e;
     }
     return verdict.isMember() ? keepData(note, verdict) : discardData(storage, own, verdict);
+  }
+
+  /**
+   * Replaces the hint to give up this node's cluster for that of {@code --server}, if the former
+   * still works. The address is then probably wrong.
+   */
+  private StartException unlessOwnClusterWorks(
+      LocalData own, List<MemberAddress> asked, StartException refusal) {
+    List<MemberAddress> others =
+        WorkingCluster.others(own.membership(), config.nodeId()).stream()
+            .filter(member -> !asked.contains(member))
+            .toList();
+    return WorkingCluster.find(security.settings(), others, config.nodeId(), own.clusterId())
+        .map(member ->
+            refusal.withHint(
+                Hint.sentence(
+                    "This node's own cluster still works. To leave it, REMOVE this node there, and"
+                        + " add --replace. To stay in it, use --server "
+                        + member)))
+        .orElse(refusal);
   }
 
   /** The servers that were given, or else all that are known, without this node. */
@@ -178,12 +200,8 @@ public final class Rejoin {
     if (!given.isEmpty()) {
       return given;
     }
-    Set<MemberAddress> servers = new LinkedHashSet<>();
-    for (Member member : own.membership().members()) {
-      if (member.id() != config.nodeId()) {
-        servers.add(MemberAddress.of(member));
-      }
-    }
+    Set<MemberAddress> servers =
+        new LinkedHashSet<>(WorkingCluster.others(own.membership(), config.nodeId()));
     note.ifPresent(it -> servers.addAll(it.servers()));
     for (Founder founder : config.founders()) {
       if (founder.id() != config.nodeId()) {
@@ -266,8 +284,9 @@ public final class Rejoin {
     return own.isIntact() && own.inCluster() && !anyCluster;
   }
 
-  private boolean startWithoutAgreement(LocalData own, @Nullable String reason)
-      throws StartException {
+  private boolean startWithoutAgreement(
+      LocalData own, Optional<RejoinNote> note, IOException failure) throws StartException {
+    String reason = failure.getMessage();
     if (mayStartAlone(own)) {
       log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
       return false;
@@ -275,10 +294,42 @@ public final class Rejoin {
     throw refusal(
         ExitCode.FAILED,
         "the cluster did not agree. Its data is unchanged. (" + reason + ")",
-        Hint.sentence(
-            "Bring a majority of the others up and try again; if a majority is permanently lost,"
-                + " see raled --force-new-cluster. For the first start of a new cluster, omit"
-                + " --rejoin"));
+        Hint.sentence(remedy(Obstacle.of(failure), mayBeFirstStart(own, note))));
+  }
+
+  /**
+   * Never advises a forced cluster on this node. Its file is unusable or is being given up, and the
+   * others may only be out of its reach.
+   */
+  private static String remedy(Obstacle obstacle, boolean mayBeFirstStart) {
+    return switch (obstacle) {
+      case ID_ONLINE ->
+          "If this node has just stopped, repeat the command. Otherwise keep that member, and give"
+              + " this node an unused node_id";
+      case ADDRESS -> "Change trusted_networks there as the refusal says, and repeat the command";
+      case CREDENTIALS ->
+          "--rejoin needs the shared_secret, or TLS with a certificate for a member's address."
+              + " Without them, let an administrator REMOVE this node if LIST shows it. Only then"
+              + " start it with an empty data directory, and have it added with ADD";
+      case NO_LEADER ->
+          "Bring a majority of the others up and try again. If too few can return, see \"The"
+              + " majority is lost\" in repair/STORE_REPAIR.md";
+      case OTHER -> "Correct that, and repeat the command";
+      case SILENCE ->
+          "Check that a member runs there and can be reached from here, and try again"
+              + (mayBeFirstStart ? ". For the first start of a new cluster, omit --rejoin" : "");
+    };
+  }
+
+  /**
+   * Checks that nothing shows an earlier cluster, and that a plain start would wait for the other
+   * nodes of {@code cluster_members} instead of founding one alone.
+   */
+  private boolean mayBeFirstStart(LocalData own, Optional<RejoinNote> note) {
+    return given.isEmpty()
+        && note.isEmpty()
+        && !own.inCluster()
+        && own.state() != LocalData.State.DAMAGED;
   }
 
   /**

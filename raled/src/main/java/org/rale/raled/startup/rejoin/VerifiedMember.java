@@ -3,7 +3,7 @@ package org.rale.raled.startup.rejoin;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
-import org.rale.raled.auth.Access;
+import org.rale.bytes.Bytes;
 import org.rale.raled.io.Hint;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
@@ -11,7 +11,7 @@ import org.rale.raled.members.MemberConnection;
 import org.rale.raled.members.NodeReport;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
-import org.rale.request.ErrorCode;
+import org.rale.raled.startup.rejoin.NotAgreedException.Obstacle;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -34,10 +34,10 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
     MemberConnection connection = MemberConnection.await(client.connect(server, TIMEOUT_MS));
     try {
       NodeReport status =
-          NodeReport.of(connection.status(), null)
-              .orElseThrow(() -> new IOException(refusal(connection.status())));
+          NodeReport.of(connection.status(), null).orElseThrow(() -> refusal(connection.status()));
       if (status.number("node_id") == nodeId) {
-        throw new IOException("a raled runs there with this node's id, " + nodeId);
+        throw new NotAgreedException(
+            Obstacle.OTHER, "a raled runs there with this node's id, " + nodeId);
       }
       long actual = clusterId(status);
       if (clusterId != 0 && clusterId != actual) {
@@ -50,7 +50,7 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
                     + " restore, name a server with --server and add --replace"));
       }
       if (status.text("state").equals("removed")) {
-        throw new IOException("it was removed from the cluster");
+        throw new NotAgreedException(Obstacle.OTHER, "it was removed from the cluster");
       }
       return new VerifiedMember(connection, actual, status.text("role").equals("leader"));
     } catch (Throwable e) {
@@ -59,16 +59,10 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
     }
   }
 
-  private static String refusal(Response reply) {
-    if (!(reply instanceof Response.Failed failed)) {
-      return "it returned no status";
-    }
-    return failed.code() == ErrorCode.FORBIDDEN && !Access.isForAddress(failed)
-        ? failed.text()
-            + "; --rejoin needs the shared_secret, or TLS with a certificate for a member's"
-            + " address. Otherwise start this node with an empty data directory, and let an"
-            + " administrator ADD it"
-        : failed.text();
+  private static IOException refusal(Response reply) {
+    return reply instanceof Response.Failed failed
+        ? NotAgreedException.of(failed)
+        : new IOException("it returned no status");
   }
 
   private static long clusterId(NodeReport status) throws IOException {
@@ -87,13 +81,26 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
     return ((Response.Nodes) ask(new Request.ListNodes(), TIMEOUT_MS)).nodes();
   }
 
+  /** Returns the member that the server regards as the leader. */
+  NodeInfo leader() throws IOException {
+    return members().stream()
+        .filter(node -> node.role().equals("leader"))
+        .findFirst()
+        .orElseThrow(() -> new NotAgreedException(Obstacle.NO_LEADER, "it has no leader"));
+  }
+
+  /** Makes a linearizable read, after which the server's list of members is up to date. */
+  void confirmLeader() throws IOException {
+    ask(new Request.Keys(Bytes.EMPTY, 1), TIMEOUT_MS);
+  }
+
   /**
    * @throws IOException also if the server answers with an error
    */
   Response ask(Request request, int timeoutMs) throws IOException {
     Response reply = MemberConnection.await(connection.ask(request, timeoutMs));
     if (reply instanceof Response.Failed failed) {
-      throw new IOException(failed.text());
+      throw NotAgreedException.of(failed);
     }
     return reply;
   }

@@ -282,7 +282,7 @@ class RejoinTest {
     makeMember();
     damage();
     leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader (1 of 3)"));
-    refused(rejoin(), ExitCode.FAILED, "no leader (1 of 3)", "--force-new-cluster");
+    refused(rejoin(), ExitCode.FAILED, "no leader (1 of 3)", "\"The majority is lost\"");
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
 
     leader.noRead = Optional.empty();
@@ -382,7 +382,7 @@ class RejoinTest {
     refused(
         rejoin(leader.server()),
         ExitCode.FAILED,
-        "this request needs a login; log in first; --rejoin needs the shared_secret");
+        "this request needs a login; log in first) --rejoin needs the shared_secret");
   }
 
   @Test

@@ -1,0 +1,45 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import org.rale.raled.auth.Access;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
+
+/** Thrown if the cluster has not agreed to a rejoin. A later attempt may succeed. */
+final class NotAgreedException extends IOException {
+  /** The kinds of obstacle. Of those at several servers, the first decides the hint. */
+  enum Obstacle {
+    /** The cluster hears a node with this node's id. */
+    ID_ONLINE,
+    /** The member does not trust this machine's address. */
+    ADDRESS,
+    /** The member demands credentials that this node lacks. */
+    CREDENTIALS,
+    NO_LEADER,
+    /** The member has given another reason. */
+    OTHER,
+    /** No member has answered. */
+    SILENCE;
+
+    static Obstacle of(IOException failure) {
+      return failure instanceof NotAgreedException answer ? answer.obstacle : SILENCE;
+    }
+  }
+
+  private final Obstacle obstacle;
+
+  NotAgreedException(Obstacle obstacle, String reason) {
+    super(reason);
+    this.obstacle = obstacle;
+  }
+
+  static NotAgreedException of(Failed refusal) {
+    Obstacle obstacle = Obstacle.OTHER;
+    if (refusal.code() == ErrorCode.FORBIDDEN) {
+      obstacle = Access.isForAddress(refusal) ? Obstacle.ADDRESS : Obstacle.CREDENTIALS;
+    } else if (refusal.code() == ErrorCode.NO_LEADER) {
+      obstacle = Obstacle.NO_LEADER;
+    }
+    return new NotAgreedException(obstacle, refusal.text());
+  }
+}
