@@ -81,7 +81,7 @@ final class JoinCommand implements Subcommand {
         setup -> {
           ShutdownAction onSignal = new ShutdownAction(() -> reportInterruption(setup, replace));
           try {
-            join(setup, token, replace);
+            join(setup, token, replace, onSignal);
           } finally {
             onSignal.cancel();
           }
@@ -151,7 +151,11 @@ final class JoinCommand implements Subcommand {
     }
   }
 
-  private static void join(NodeSetup setup, JoinToken token, @Nullable String replace)
+  /**
+   * @param onSignal says that the JOIN is unfinished, so it ends before a success is reported
+   */
+  private static void join(
+      NodeSetup setup, JoinToken token, @Nullable String replace, ShutdownAction onSignal)
       throws Failure, IOException {
     Machine machine = setup.machine();
     Path authority = machine.tls("ca.crt");
@@ -173,7 +177,9 @@ final class JoinCommand implements Subcommand {
       if (setup.hasData()) {
         boolean started = setup.start();
         if (!setup.state().equals("no_cluster")) {
-          setup.reportFinished(started);
+          if (onSignal.cancel()) {
+            setup.reportFinished(started);
+          }
           return;
         }
       }
@@ -182,10 +188,33 @@ final class JoinCommand implements Subcommand {
     NodeFile node = setup.startUnfinished();
     members.add(node, new NodeSecurity(machine.credentials(), machine.secrets()));
     setup.awaitLeader(machine.timeout());
-    report(setup, node, replaced);
-    setup.progress().end();
-    if (replaced != null || replace != null) {
-      RotateCommand.afterRemoval(setup.context(), List.of(setup.socket()), ConnectionSecurity.OPEN);
+    if (!onSignal.cancel()) {
+      return;
+    }
+    boolean rotates = replaced != null || replace != null;
+    ShutdownAction unrotated = new ShutdownAction(() -> warnOfOldKeys(setup, rotates));
+    try {
+      report(setup, node, replaced);
+      setup.progress().end();
+      if (rotates) {
+        RotateCommand.afterRemoval(
+            setup.context(), List.of(setup.socket()), ConnectionSecurity.OPEN);
+      }
+    } finally {
+      unrotated.cancel();
+    }
+  }
+
+  private static void warnOfOldKeys(NodeSetup setup, boolean rotates) {
+    Output output = setup.context().output();
+    if (!rotates || output.isJson()) {
+      return;
+    }
+    try {
+      output.warning("interrupted; this node has joined, but the former keys may still be valid");
+      output.hint("To finish, run: ralectrl ROTATE" + setup.configOption());
+    } catch (IOException e) {
+      // After SIGHUP, there is no terminal to write to.
     }
   }
 

@@ -37,13 +37,13 @@ public final class ShutdownAction {
     Runtime.getRuntime().halt(code);
   }
 
-  /** Cancels the action. */
-  public void cancel() {
+  /** Cancels the action, and returns false if it is too late, because the process is ending. */
+  public boolean cancel() {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
+      return true;
     } catch (IllegalStateException e) {
-      // The process is already ending, so the action is running.
-      return;
+      return false;
     }
   }
 }
