@@ -57,7 +57,7 @@ final class InitCommand implements Subcommand {
       setup.reportFinished(started);
       return;
     }
-    if (step != Step.FOUND && hasAuthority && setup.isConfigured()) {
+    if (step != Step.FOUND && setup.isConfigured()) {
       throw dataLost(setup);
     }
     if (!setup.hasData()) {
@@ -66,11 +66,22 @@ final class InitCommand implements Subcommand {
     found(setup, ttlMs);
   }
 
-  /** A second cluster with the same keys could have a second primary. */
+  /**
+   * Refuses to found a second cluster, which could have a second primary. The configuration shows
+   * that there was a first one, even if the certificates are gone too.
+   */
   private static Failure dataLost(NodeSetup setup) throws Failure, IOException {
+    String join =
+        StoreNodes.joinCommand(
+            "TOKEN", setup.configOption() + " --replace " + setup.configured().name());
     return NodeSetup.refusal(
-        "this machine was a node of a cluster, and has lost its data",
-        "To return to that cluster, JOIN it with a new token and --replace. " + setup.startOver());
+            "this machine was a node of a cluster, and has lost its data",
+            "To return to that cluster, JOIN it with a new token and --replace: " + join)
+        .with(
+            List.of(
+                "If %s is on a volume that is not mounted, stop raled, and mount that."
+                    .formatted(setup.dataFile().getParent()),
+                setup.startOver()));
   }
 
   private static void writeFiles(NodeSetup setup) throws Failure, IOException {

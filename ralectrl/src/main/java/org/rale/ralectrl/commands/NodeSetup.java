@@ -39,7 +39,11 @@ import org.rale.tls.Certificates;
 
 /** The steps that INIT, JOIN and MOVE share. Each can be repeated. */
 record NodeSetup(
-    Machine machine, SetupProgress progress, SetupOptions options, CommandContext context) {
+    String command,
+    Machine machine,
+    SetupProgress progress,
+    SetupOptions options,
+    CommandContext context) {
   /** How long a member may take to find its leader. */
   private static final Duration LEADER_WAIT = Duration.ofSeconds(10);
 
@@ -81,7 +85,7 @@ record NodeSetup(
               Launcher.raled(context.environment()),
               context.timeout(CommandContext.LONG_TIMEOUT));
       try (SetupProgress progress = SetupProgress.lock(machine.config())) {
-        work.run(new NodeSetup(machine, progress, new SetupOptions(arguments), context));
+        work.run(new NodeSetup(command, machine, progress, new SetupOptions(arguments), context));
       }
     } catch (IOException e) {
       throw Failure.of(

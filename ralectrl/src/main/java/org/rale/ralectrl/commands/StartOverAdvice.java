@@ -1,7 +1,11 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
@@ -23,9 +27,14 @@ final class StartOverAdvice {
 
   static String of(NodeSetup setup) throws Failure, IOException {
     Machine machine = setup.machine();
+    List<String> files =
+        Stream.of(machine.config(), machine.tls(""), setup.dataFile().getParent())
+            .filter(Files::exists)
+            .map(Path::toString)
+            .toList();
     String discard =
-        "To set the machine up from scratch, stop raled, and move %s, %s and %s away."
-            .formatted(machine.config(), machine.tls(""), setup.dataFile().getParent());
+        "To set the machine up from scratch, stop raled, and move %s away."
+            .formatted(String.join(", ", files).replaceFirst("(.*), ", "$1 and "));
     return unlessNeeded(setup, discard);
   }
 
@@ -36,9 +45,12 @@ final class StartOverAdvice {
     boolean unused;
     try {
       if (setup.running().isEmpty()) {
-        return setup.hasData() ? unknown : discard;
+        return setup.hasData() ? unknown : unlessCalled(setup, discard);
       }
       status = setup.status();
+      if ("no_cluster".equals(status.get("state"))) {
+        return unlessCalled(setup, discard);
+      }
       unused =
           "ok".equals(status.get("state"))
               && "1".equals(status.get("cluster_size"))
@@ -49,7 +61,7 @@ final class StartOverAdvice {
     }
     String state = status.getOrDefault("state", "");
 
-    if (unused || state.equals("no_cluster") || state.equals("removed")) {
+    if (unused || state.equals("removed")) {
       return discard;
     }
     return state.equals("ok")
@@ -58,6 +70,18 @@ final class StartOverAdvice {
             + ": keep its data. If INIT was repeated on a rebuilt machine, that one must return to"
             + " its former cluster; see \"Two clusters claim one node\" in repair/STORE_REPAIR.md."
         : unknown;
+  }
+
+  /** An INIT from scratch would found a second cluster beside the one that calls. */
+  private static String unlessCalled(NodeSetup setup, String discard) throws Failure, IOException {
+    if (!setup.command().equals("INIT") || !setup.isConfigured()) {
+      return discard;
+    }
+    return FormerPeers.areCalling(setup)
+        ? "Other machines still call this node, so do not found a second cluster: see \"Repair a"
+            + " node\" in repair/STORE_REPAIR.md and \"Replace a dead node\" in"
+            + " operate/OPERATIONS.md."
+        : "Go on with INIT only if no member of a former cluster can return. " + discard;
   }
 
   /** The count in STATUS includes the hidden key that holds INIT's tokens. */

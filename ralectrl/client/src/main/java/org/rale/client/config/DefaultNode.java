@@ -78,8 +78,8 @@ public record DefaultNode(ServerAddress address, @Nullable Path configuration, L
             noted.code(),
             noted.text(),
             noted.details(),
-            "This machine is not a node yet. Run ralectrl INIT or ralectrl JOIN, or specify a"
-                + " server with --server.")
+            "This machine is not a node yet. Run ralectrl JOIN, or ralectrl INIT if there is no"
+                + " cluster yet, or specify a server with --server.")
         : noted;
   }
 

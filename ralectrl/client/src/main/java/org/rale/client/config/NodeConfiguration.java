@@ -39,7 +39,8 @@ public record NodeConfiguration(
     if (found == null) {
       throw Failure.usage(
           "this machine has no raled.conf that this user can read",
-          "Run ralectrl INIT or ralectrl JOIN first, or name the file with --raled-config.");
+          "Run ralectrl JOIN first, or ralectrl INIT if there is no cluster yet, or name the file"
+              + " with --raled-config.");
     }
     ConfigFile file = ConfigFile.read(found.toPath(), environment);
     String enabled = text(file, ClientDefaults.ENABLE_TLS);
