@@ -110,6 +110,23 @@ class RestartScriptTest {
   }
 
   @Test
+  void configurationIsCheckedInTheWorkingDirectoryOfTheService() throws Exception {
+    Files.createDirectories(dir.resolve("service/data"));
+    script(
+        "systemctl",
+        """
+        case $* in
+          *WorkingDirectory*) echo "!$PWD/service" ;;
+          show*) echo 7 ;;
+          restart*) cp now restarted ;;
+        esac
+        """);
+    script("raled", "[ -d data ] && [ -f \"$3\" ] || echo 'FAILED  data directory data'");
+    assertThat(run()).as(output).isZero();
+    assertThat(dir.resolve("restarted")).exists();
+  }
+
+  @Test
   void mistakeInTheConfigurationPreventsTheRestart() throws Exception {
     script("raled", "echo 'error: other users can read or write raled.conf'; exit 2");
     assertRefused("other users can read or write raled.conf");
