@@ -196,7 +196,8 @@ public record FreshStart(
     int keys = source.table().size();
     SecureRandom random = new SecureRandom();
     RevisionGap.Skipped skipped = RevisionGap.skip(source, storage, System.currentTimeMillis());
-    NewCluster.Source marked = StaleKeys.mark(skipped.source(), NewCluster.hex(random.nextLong()));
+    StaleKeys.Marked stale = StaleKeys.mark(skipped.source(), NewCluster.hex(random.nextLong()));
+    NewCluster.Source marked = stale.source();
     Path file = config.dataDirectory().resolve("cluster.db");
     Path kept = storage.exists("cluster.db") ? OldFile.keep(config.dataDirectory()) : null;
     Identity identity;
@@ -238,9 +239,7 @@ public record FreshStart(
         "when it runs, each other node returns with: raled --rejoin --replace --exit-when-done"
             + " --server "
             + MemberAddress.of(self));
-    if (marked.index() != skipped.source().index()) {
-      print("rale-pg promotes no server until all have reported their WAL: see rale-pg list");
-    }
+    stale.notes().forEach(this::print);
   }
 
   /** Tells the operator what the file holds, and what may be missing in it. */

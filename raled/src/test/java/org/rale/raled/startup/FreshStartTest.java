@@ -151,9 +151,10 @@ class FreshStartTest {
   private Path backupOf(long cluster, long salt, String... moreKeys) throws Exception {
     DStore table = new DStore();
     for (String key : moreKeys) {
+      Bytes value = Bytes.utf8(key.endsWith("/config") ? "{}" : "1");
       table.apply(
           table.appliedIndex() + 1,
-          StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), Bytes.utf8("1"))));
+          StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), value)));
     }
     table.apply(
         9, StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"))));
@@ -430,6 +431,18 @@ class FreshStartTest {
     assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isGreaterThan(GAP);
     assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(table.appliedIndex());
     assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg list");
+  }
+
+  @Test
+  void restoreDeletesPatronisLeaderFromTheNewFileAndSaysSo() throws Exception {
+    Path backup = backup("/service/a/initialize", "/service/a/config", "/service/a/leader");
+    assertThat(run(null, "--restore", backup.toString())).isZero();
+    assertThat(newCluster().table().keys(Bytes.utf8("/"), 9))
+        .map(Bytes::toText)
+        .containsExactly("/service/a/config", "/service/a/initialize");
+    assertThat(err())
+        .contains("keys of Patroni", ": /service/a/leader\n")
+        .doesNotContain("rale-pg");
   }
 
   @Test
