@@ -85,6 +85,15 @@ groups:
           summary: "the data of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of the memory that the smallest voter has for it"
           runbook: "Delete unneeded keys (ralectrl KEYS lists them), or restart the node that STATUS names in memory_limit_node with a larger heap (RALE_JAVA_OPTS=-Xmx...)."
 
+      - alert: RaleLimitNearlyReached
+        expr: rale_limit_usage_ratio > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "clients use {{ $value | humanizePercentage }} of the {{ $labels.limit }} that {{ $labels.instance }} allows"
+          runbook: "Run ralectrl DOCTOR, which says what to reduce or raise. At the limit, applications are refused; rale-pg has a reserve."
+
       - alert: RaleLeaderChanges
         expr: increase(rale_leader_changes_total[15m]) >= 4
         labels:

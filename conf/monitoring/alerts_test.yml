@@ -31,6 +31,7 @@ tests:
       - {eval_time: 50m, alertname: RaleDiskSlow}
       - {eval_time: 50m, alertname: RaleStoreNearlyFull}
       - {eval_time: 50m, alertname: RaleMemoryNearlyFull}
+      - {eval_time: 50m, alertname: RaleLimitNearlyReached}
       - {eval_time: 50m, alertname: RaleLeaderChanges}
 
   - name: each fault raises its alert
@@ -46,6 +47,8 @@ tests:
       - {series: 'rale_cluster_warning{instance="a"}', values: "1x60"}
       - {series: 'rale_data_memory_bytes{instance="a"}', values: "90x60"}
       - {series: 'rale_data_memory_limit_bytes{instance="a"}', values: "100x60"}
+      - {series: 'rale_limit_usage_ratio{instance="a",limit="leases"}', values: "0.9x60"}
+      - {series: 'rale_limit_usage_ratio{instance="a",limit="watches"}', values: "0.7x60"}
       - {series: 'rale_live_bytes{instance="a"}', values: "90x60"}
       - {series: 'rale_max_size_bytes{instance="a"}', values: "100x60"}
       - {series: 'rale_leader_changes_total{instance="a"}', values: "0+1x60"}
@@ -64,6 +67,7 @@ tests:
           - {labels: '{alertname="RaleDiskSlow"}', value: 1}
           - {labels: '{alertname="RaleStoreNearlyFull"}', value: 1}
           - {labels: '{alertname="RaleMemoryNearlyFull"}', value: 1}
+          - {labels: '{alertname="RaleLimitNearlyReached"}', value: 1}
           - {labels: '{alertname="RaleLeaderChanges"}', value: 1}
 
   - name: it is critical when no node answers

@@ -18,7 +18,7 @@ record InboxEvents(Inbox inbox) implements PeerEvents, DiskWork.Reports {
 
   @Override
   public void linkUp(Identity peer, int priority, int version) {
-    inbox.force(new ReplicaInput.LinkUp(peer, priority));
+    inbox.force(new ReplicaInput.LinkUp(peer, priority, version));
   }
 
   @Override

@@ -57,6 +57,7 @@ final class RequestMeter {
           command(StoreCommand.Compact.class, "COMPACT"),
           command(StoreCommand.LeaseGrant.class, "LEASE GRANT"),
           command(StoreCommand.SkipLeaseIds.class, "LEASE GRANT"),
+          command(StoreCommand.AllowLeaseKinds.class, "LEASE GRANT"),
           command(StoreCommand.LeaseRevoke.class, "LEASE REVOKE"),
           command(StoreCommand.LeaseExpire.class, "LEASE REVOKE"));
 

@@ -27,7 +27,7 @@ final class CommandExecutor {
     } else if (command instanceof StoreCommand.Compact compact) {
       return past.compact(index, compact.revision());
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      return grant(index, grant.ttlMs());
+      return grant(index, grant.ttlMs(), grant.kind());
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return end(index, revoke.lease());
     } else if (command instanceof StoreCommand.Advance advance) {
@@ -35,6 +35,8 @@ final class CommandExecutor {
       return new Outcome.Txn(/* succeeded= */ true, index, List.of());
     } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
       table.leases.skipIds(skip.random());
+      return new Outcome.Applied(index);
+    } else if (command instanceof StoreCommand.AllowLeaseKinds) {
       return new Outcome.Applied(index);
     } else {
       return end(index, ((StoreCommand.LeaseExpire) command).lease());
@@ -74,12 +76,14 @@ final class CommandExecutor {
     return new Outcome.Stored(index, row.createdRevision(), row.version());
   }
 
-  private Outcome grant(long index, long ttlMs) {
-    if (table.leases.size() >= StoreLimits.MAX_LEASES) {
-      return new Outcome.LeaseLimit(0);
+  private Outcome grant(long index, long ttlMs, LeaseKind kind) {
+    if (!table.leases.hasRoom(kind)) {
+      return kind == LeaseKind.RESERVED
+          ? grant(index, ttlMs, LeaseKind.ORDINARY)
+          : new Outcome.LeaseLimit(0);
     }
     long id = table.leases.takeId(index);
-    table.leases.grant(id, ttlMs);
+    table.leases.grant(id, ttlMs, kind);
     return new Outcome.LeaseGranted(id, ttlMs);
   }
 

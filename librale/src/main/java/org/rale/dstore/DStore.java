@@ -80,7 +80,7 @@ public final class DStore {
   /**
    * Does the same as {@link #apply}, but leaves the deletion of a range or of a lease's keys to
    * {@link #resume}. Every method that shows keys or changes completes that first, so the delay is
-   * never seen. Only the sizes, and the numbers of keys on leases, lag behind.
+   * never seen. Only the sizes and the leases lag behind.
    */
   public Outcome begin(long index, Bytes command) throws MalformedException {
     checkNext(index);
@@ -92,6 +92,14 @@ public final class DStore {
       setFormat(command.at(0));
     }
     appliedIndex = index;
+    Outcome outcome = execute(index, decoded);
+    if (!isUnfinished()) {
+      table.leases.endEmptied();
+    }
+    return outcome;
+  }
+
+  private Outcome execute(long index, StoreCommand decoded) {
     if (!decoded.origin().isPresent()) {
       return executor.change(index, decoded);
     }
@@ -118,6 +126,15 @@ public final class DStore {
 
   private void complete() {
     table.pending.makeAll();
+  }
+
+  /**
+   * Returns the leases of the kind {@link LeaseKind#ENDS_WITH_KEYS} that have ended with their last
+   * keys, and forgets them. Call this whenever a command is finished: a later command that ends
+   * such leases replaces the list.
+   */
+  public List<Long> takeEmptiedLeases() {
+    return table.leases.takeEndedEmpty();
   }
 
   /**
@@ -225,6 +242,11 @@ public final class DStore {
     return table.leases.size();
   }
 
+  /** Returns the number of leases that count against {@link StoreLimits#MAX_LEASES}. */
+  public int unreservedLeaseCount() {
+    return table.leases.size() - table.leases.reserved();
+  }
+
   /** Returns the id of the lease that the key is attached to, or 0. */
   public long leaseOf(Bytes key) {
     complete();
@@ -263,6 +285,16 @@ public final class DStore {
    */
   public long liveBytes() {
     return table.liveBytes() + sessions.liveBytes();
+  }
+
+  /** Returns the part of {@link #liveBytes} that client sessions take. */
+  public long sessionsLiveBytes() {
+    return sessions.liveBytes();
+  }
+
+  /** Returns the part of {@link #heapBytes} that keys and values take. */
+  public long rowsHeapBytes() {
+    return table.rowsHeapBytes();
   }
 
   /** Returns the {@link HeapCost} of keys, leases and client sessions, in bytes. */

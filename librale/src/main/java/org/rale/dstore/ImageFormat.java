@@ -13,8 +13,8 @@ package org.rale.dstore;
  *                 u64 created revision, u64 version
  *   3 sessions  one or more: u64 client high, u64 client low, u64 forgotten before, u64 last used,
  *                 u64 floor, u32 outcomes, and each: u64 sequence, the bare outcome of OutcomeCodec
- *   5 leases    from format 2 on, one or more: u64 id, u64 ttl in ms, u32 keys,
- *                 and each: u16 length, key
+ *   5 leases    from format 2 on, one or more: u64 id, u8 kind (0 before format 6),
+ *                 u56 ttl in ms, u32 keys, and each: u16 length, key
  *   6 history   optional, in an image of any format; none or more entries of PastEntryCodec
  *   4 end       nothing
  * </pre>
@@ -25,7 +25,7 @@ package org.rale.dstore;
  * many as fit into the requested size.
  *
  * <p>From format 5 on, a lease may have more keys than fit into a piece. It is then written in
- * parts that repeat its id and ttl, each but the last with {@value #LEASE_PART_KEYS} keys.
+ * parts that repeat its id, kind and ttl, each but the last with {@value #LEASE_PART_KEYS} keys.
  *
  * <p>The format version is that of the store ({@link DStore#format}). A store without commands of
  * format 2 therefore has the same image as in programs that know only format 1, and so on.

@@ -148,7 +148,7 @@ public final class ImagePieces {
       leaseKeys = written.keys().iterator();
     }
     int count = Math.min(ImageFormat.LEASE_PART_KEYS, written.keys().size() - leaseKeysWritten);
-    piece.i64(written.id()).i64(written.ttlMs()).i32(count);
+    piece.i64(written.id()).i64(written.kind().pack(written.ttlMs())).i32(count);
     for (int i = 0; i < count; i++) {
       Bytes key = leaseKeys.next();
       piece.u16(key.length()).raw(key);

@@ -160,7 +160,7 @@ public final class ImageReader {
     rowsLeft = reader.count(Integer.MAX_VALUE);
     sessionsLeft = reader.count(bounds.sessions());
     if (version >= ImageFormat.LEASES_SINCE_VERSION) {
-      leasesLeft = reader.count(StoreLimits.MAX_LEASES);
+      leasesLeft = reader.count(StoreLimits.MAX_LEASES + StoreLimits.MAX_RESERVED_LEASES);
     }
     long compacted = version >= ImageFormat.COMPACTED_SINCE_VERSION ? reader.position() : 0;
     check(compacted <= appliedIndex, "a compaction after the applied index");
@@ -247,15 +247,17 @@ public final class ImageReader {
 
   private void readLease(ByteReader reader) throws MalformedException {
     long id = reader.position();
-    long ttlMs = reader.position();
+    long packed = reader.position();
     Lease continued = mayContinueLease && id == lastLease ? store.table().leases.get(id) : null;
     if (continued == null) {
-      beginLease(id, ttlMs);
+      beginLease(id, LeaseKind.ttlMs(packed), LeaseKind.of(packed));
     }
     int keys = reader.count(ImageFormat.LEASE_PART_KEYS);
     Bytes last = Bytes.EMPTY;
     if (continued != null) {
-      check(keys > 0 && ttlMs == continued.ttlMs(), "a part that does not continue its lease");
+      check(
+          keys > 0 && packed == continued.kind().pack(continued.ttlMs()),
+          "a part that does not continue its lease");
       last = continued.keys().last();
     }
     mayContinueLease = keys == ImageFormat.LEASE_PART_KEYS;
@@ -269,7 +271,7 @@ public final class ImageReader {
     check(store.table().refusal(id, List.of()) == null, "a lease with too many keys");
   }
 
-  private void beginLease(long id, long ttlMs) throws MalformedException {
+  private void beginLease(long id, long ttlMs, LeaseKind kind) throws MalformedException {
     check(leasesLeft > 0, "an image with more leases than its header declares");
     leasesLeft--;
     long highest = Math.max(appliedIndex, store.table().leases.lastId());
@@ -278,7 +280,11 @@ public final class ImageReader {
     if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > store.table().limits().leaseTtlMs()) {
       throw new MalformedException("a lease of " + ttlMs + " ms");
     }
-    store.table().leases.grant(id, ttlMs);
+    check(
+        kind == LeaseKind.ORDINARY || version >= StoreCodec.LEASE_KINDS_FORMAT,
+        "a kind of lease that its format does not have");
+    check(store.table().leases.hasRoom(kind), "an image with too many leases of one kind");
+    store.table().leases.grant(id, ttlMs, kind);
   }
 
   private void readHistory(ByteReader reader) throws MalformedException {

@@ -20,23 +20,25 @@ final class Lease {
   private final long epoch;
   private final long id;
   private final long ttlMs;
+  private final LeaseKind kind;
   private final SortedSet<Bytes> keys;
   private long keysDigest;
   private int keysBytes;
 
-  Lease(long epoch, long id, long ttlMs) {
-    this(epoch, id, ttlMs, new TreeSet<>());
+  Lease(long epoch, long id, long ttlMs, LeaseKind kind) {
+    this(epoch, id, ttlMs, kind, new TreeSet<>());
   }
 
-  private Lease(long epoch, long id, long ttlMs, SortedSet<Bytes> keys) {
+  private Lease(long epoch, long id, long ttlMs, LeaseKind kind, SortedSet<Bytes> keys) {
     this.epoch = epoch;
     this.id = id;
     this.ttlMs = ttlMs;
+    this.kind = kind;
     this.keys = keys;
   }
 
   Lease copy(long newEpoch) {
-    Lease copy = new Lease(newEpoch, id, ttlMs, new TreeSet<>(keys));
+    Lease copy = new Lease(newEpoch, id, ttlMs, kind, new TreeSet<>(keys));
     copy.keysDigest = keysDigest;
     copy.keysBytes = keysBytes;
     return copy;
@@ -52,6 +54,10 @@ final class Lease {
 
   long ttlMs() {
     return ttlMs;
+  }
+
+  LeaseKind kind() {
+    return kind;
   }
 
   /** Returns the attached keys, sorted. */
@@ -87,7 +93,7 @@ final class Lease {
 
   /** Returns the lease's part of the state hash. */
   long digest() {
-    return new SipHash().add(id).add(ttlMs).add(keys.size()).add(keysDigest).finish();
+    return new SipHash().add(id).add(kind.pack(ttlMs)).add(keys.size()).add(keysDigest).finish();
   }
 
   private static long digest(Bytes key) {

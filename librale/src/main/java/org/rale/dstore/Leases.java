@@ -29,12 +29,31 @@ final class Leases {
   private long epoch;
   private long digest;
   private long liveBytes;
+  private int reserved;
+
+  /** The leases that end with their keys, and have lost the last one during the latest command. */
+  private final List<Long> emptied = new ArrayList<>();
+
+  /** Those of them that have ended. */
+  private List<Long> endedEmpty = List.of();
 
   /** The last id that was granted or skipped; 0 while ids are log indexes. */
   private long lastId;
 
   int size() {
     return byId.size();
+  }
+
+  /** Returns the number of leases of the kind {@link LeaseKind#RESERVED}. */
+  int reserved() {
+    return reserved;
+  }
+
+  /** Whether a further lease of this kind is within its limit. */
+  boolean hasRoom(LeaseKind kind) {
+    return kind == LeaseKind.RESERVED
+        ? reserved < StoreLimits.MAX_RESERVED_LEASES
+        : size() - reserved < StoreLimits.MAX_LEASES;
   }
 
   @Nullable Lease get(long id) {
@@ -74,8 +93,8 @@ final class Leases {
   }
 
   /** Adds a lease, whose id must be higher than all before. */
-  void grant(long id, long ttlMs) {
-    Lease lease = new Lease(epoch, id, ttlMs);
+  void grant(long id, long ttlMs, LeaseKind kind) {
+    Lease lease = new Lease(epoch, id, ttlMs, kind);
     if (byId.put(id, lease) != null) {
       throw new IllegalStateException("lease " + id + " is granted twice");
     }
@@ -102,6 +121,9 @@ final class Leases {
       subtractFromTotals(lease);
       lease.remove(Bytes.wrap(key));
       addToTotals(lease);
+      if (lease.kind() == LeaseKind.ENDS_WITH_KEYS && lease.keys().isEmpty()) {
+        emptied.add(from);
+      }
     }
     if (to != 0) {
       Lease lease = writable(to);
@@ -109,6 +131,33 @@ final class Leases {
       lease.add(Bytes.wrap(key));
       addToTotals(lease);
     }
+  }
+
+  /**
+   * Ends the leases that end with their keys and have lost them. Call this only after the last
+   * change of a command, because a later step may attach another key.
+   */
+  void endEmptied() {
+    if (emptied.isEmpty()) {
+      return;
+    }
+    List<Long> ended = new ArrayList<>();
+    for (long id : emptied) {
+      Lease lease = byId.get(id);
+      if (lease != null && lease.keys().isEmpty()) {
+        end(lease);
+        ended.add(id);
+      }
+    }
+    emptied.clear();
+    endedEmpty = List.copyOf(ended);
+  }
+
+  /** Returns the ids of the leases that {@link #endEmptied} has ended, and forgets them. */
+  List<Long> takeEndedEmpty() {
+    List<Long> ended = endedEmpty;
+    endedEmpty = List.of();
+    return ended;
   }
 
   /** Returns all leases, sorted by id. They are never modified again: later changes copy them. */
@@ -132,10 +181,12 @@ final class Leases {
   private void addToTotals(Lease lease) {
     digest += lease.digest();
     liveBytes += lease.liveBytes();
+    reserved += lease.kind() == LeaseKind.RESERVED ? 1 : 0;
   }
 
   private void subtractFromTotals(Lease lease) {
     digest -= lease.digest();
     liveBytes -= lease.liveBytes();
+    reserved -= lease.kind() == LeaseKind.RESERVED ? 1 : 0;
   }
 }

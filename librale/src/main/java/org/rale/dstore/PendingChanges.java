@@ -21,6 +21,14 @@ final class PendingChanges {
   }
 
   private final ArrayDeque<Run<?>> runs = new ArrayDeque<>();
+  private final Runnable afterLast;
+
+  /**
+   * @param afterLast runs whenever the last change has been made
+   */
+  PendingChanges(Runnable afterLast) {
+    this.afterLast = afterLast;
+  }
 
   boolean isEmpty() {
     return runs.isEmpty();
@@ -46,6 +54,9 @@ final class PendingChanges {
       made += run.make(max - made);
       if (!run.items().hasNext()) {
         runs.remove();
+        if (runs.isEmpty()) {
+          afterLast.run();
+        }
       }
     }
     return made;

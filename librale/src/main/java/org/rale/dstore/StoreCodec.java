@@ -32,6 +32,9 @@ import org.rale.bytes.MalformedException;
  *            11 advance  u64 revision
  *             1, 2, 4, 5, 8 as above, if they exceed {@link FormatLimits#FORMER}; a put or cas always
  *               has the lease, 0 for none
+ *           format 6:
+ *             5 grant    u8 kind, not 0, u56 ttl in ms
+ *            12 allow    nothing; it has no origin
  * origin    u8 0, or u8 1, u64 client high, u64 client low, u64 sequence, u64 acknowledged,
  *             u8 retry, u64 since
  * </pre>
@@ -46,7 +49,10 @@ public final class StoreCodec {
   public static final int FIRST_FORMAT = 1;
 
   /** The newest format that this program knows. */
-  public static final int FORMAT = 5;
+  public static final int FORMAT = 6;
+
+  /** The format that added the {@link LeaseKind}s. */
+  public static final int LEASE_KINDS_FORMAT = 6;
 
   /** The format that added {@link DStore#revision}, and raised the {@link FormatLimits}. */
   public static final int FORMAT_5 = 5;
@@ -77,6 +83,7 @@ public final class StoreCodec {
   private static final int COMPACT = 9;
   private static final int SKIP_LEASE_IDS = 10;
   private static final int ADVANCE = 11;
+  private static final int ALLOW_LEASE_KINDS = 12;
 
   /**
    * An upper limit for the size of everything but key and value: format, kind, origin, lengths,
@@ -88,6 +95,11 @@ public final class StoreCodec {
 
   /** Returns the format in which the command is encoded. */
   public static int formatOf(StoreCommand command) {
+    if (command instanceof StoreCommand.AllowLeaseKinds
+        || (command instanceof StoreCommand.LeaseGrant grant
+            && grant.kind() != LeaseKind.ORDINARY)) {
+      return LEASE_KINDS_FORMAT;
+    }
     if (command instanceof StoreCommand.Advance || !FormatLimits.FORMER.admit(command)) {
       return FORMAT_5;
     }
@@ -148,13 +160,15 @@ public final class StoreCodec {
       if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
         throw new IllegalArgumentException("a lease of " + ttlMs + " ms");
       }
-      return begin(GRANT, command).i64(ttlMs).toBytes();
+      return begin(GRANT, command).i64(grant.kind().pack(ttlMs)).toBytes();
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return begin(REVOKE, command).i64(checked(revoke.lease(), "lease")).toBytes();
     } else if (command instanceof StoreCommand.Advance advance) {
       return begin(ADVANCE, command).i64(checked(advance.revision(), "revision")).toBytes();
     } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
       return begin(SKIP_LEASE_IDS, command).i64(checked(skip.random(), "number")).toBytes();
+    } else if (command instanceof StoreCommand.AllowLeaseKinds) {
+      return begin(ALLOW_LEASE_KINDS, command).toBytes();
     } else {
       long lease = ((StoreCommand.LeaseExpire) command).lease();
       return begin(EXPIRE, command).i64(checked(lease, "lease")).toBytes();
@@ -189,7 +203,8 @@ public final class StoreCodec {
           case TXN_FORMAT -> readSecond(kind, origin, reader);
           case NESTED_FORMAT -> readThird(kind, origin, reader);
           case LEASE_IDS_FORMAT -> readFourth(kind, origin, reader);
-          default -> readFifth(kind, origin, reader);
+          case FORMAT_5 -> readFifth(kind, origin, reader);
+          default -> readSixth(kind, origin, reader);
         };
     reader.finish();
     if (formatOf(command) != format) {
@@ -269,6 +284,17 @@ public final class StoreCodec {
     };
   }
 
+  private static StoreCommand readSixth(int kind, Origin origin, ByteReader reader)
+      throws MalformedException {
+    if (kind != ALLOW_LEASE_KINDS) {
+      return readSecond(kind, origin, reader);
+    }
+    if (origin.isPresent()) {
+      throw new MalformedException("a client that changes the format");
+    }
+    return new StoreCommand.AllowLeaseKinds();
+  }
+
   private static StoreCommand readSecond(int kind, Origin origin, ByteReader reader)
       throws MalformedException {
     return switch (kind) {
@@ -285,11 +311,12 @@ public final class StoreCodec {
       }
       case TXN -> TxnCodec.read(origin, reader);
       case GRANT -> {
-        long ttlMs = reader.position();
+        long packed = reader.position();
+        long ttlMs = LeaseKind.ttlMs(packed);
         if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
           throw new MalformedException("a lease of " + ttlMs + " ms");
         }
-        yield new StoreCommand.LeaseGrant(origin, ttlMs);
+        yield new StoreCommand.LeaseGrant(origin, ttlMs, LeaseKind.of(packed));
       }
       case REVOKE -> new StoreCommand.LeaseRevoke(origin, reader.position());
       case EXPIRE -> {

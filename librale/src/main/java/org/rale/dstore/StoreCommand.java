@@ -231,10 +231,15 @@ public sealed interface StoreCommand {
   }
 
   /** Grants a lease. The store chooses its id, see {@link SkipLeaseIds}. */
-  record LeaseGrant(Origin origin, long ttlMs) implements StoreCommand {
+  record LeaseGrant(Origin origin, long ttlMs, LeaseKind kind) implements StoreCommand {
+    /** Creates the grant of an ordinary lease. */
+    public LeaseGrant(Origin origin, long ttlMs) {
+      this(origin, ttlMs, LeaseKind.ORDINARY);
+    }
+
     @Override
     public LeaseGrant withOrigin(Origin other) {
-      return new LeaseGrant(other, ttlMs);
+      return new LeaseGrant(other, ttlMs, kind);
     }
 
     @Override
@@ -283,6 +288,9 @@ public sealed interface StoreCommand {
    * @param random drawn by the leader; 0 or more
    */
   record SkipLeaseIds(long random) implements OfLeader {}
+
+  /** Moves the store to format 6, in which leases have a {@link LeaseKind}. It changes no key. */
+  record AllowLeaseKinds() implements OfLeader {}
 
   /** Ends a lease that has expired by the leader's clock. */
   record LeaseExpire(long lease) implements OfLeader {

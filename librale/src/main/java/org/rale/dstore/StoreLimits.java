@@ -89,8 +89,11 @@ public final class StoreLimits {
    */
   static final int MAX_UNDONE = 20_000;
 
-  /** The maximum number of leases. */
+  /** The maximum number of leases, apart from those of the reserve. */
   public static final int MAX_LEASES = 10_000;
+
+  /** The maximum number of leases of the kind {@link LeaseKind#RESERVED}. */
+  public static final int MAX_RESERVED_LEASES = 1_000;
 
   /** The maximum number of keys on one lease. */
   public static final int MAX_LEASE_KEYS = 100_000;

@@ -16,7 +16,7 @@ final class Table implements Rows, NestedRun.Past {
   final Leases leases = new Leases();
   final History history = new History(HistoryLimits.DEFAULT.recentBytes());
   final SparseHistory sparseHistory = new SparseHistory(HistoryLimits.DEFAULT.sparseBytes());
-  final PendingChanges pending = new PendingChanges();
+  final PendingChanges pending = new PendingChanges(leases::endEmptied);
 
   private final RowHeap rows = new RowHeap();
   private final HashIndex hashes = new HashIndex(rows);
@@ -130,6 +130,10 @@ final class Table implements Rows, NestedRun.Past {
 
   long heapBytes() {
     return rowsHeapBytes + HeapCost.LEASE_BYTES * leases.size();
+  }
+
+  long rowsHeapBytes() {
+    return rowsHeapBytes;
   }
 
   long retiredHeapBytes() {

@@ -68,6 +68,7 @@ enum JsonMember {
   AUTHORITY(Type.TEXT),
   AUTHORITY_KEY(Type.TEXT),
   CHAIN(Type.TEXT),
+  ENDS_WITH_KEYS(Type.FLAG),
   TTL_MS(StoreLimits.MIN_LEASE_TTL_MS, StoreLimits.MAX_LEASE_TTL_MS);
 
   /** The type of a member's value. */

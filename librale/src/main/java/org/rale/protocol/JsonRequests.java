@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
@@ -66,6 +67,10 @@ final class JsonRequests {
     if (verb == Verb.KEEP_ALIVE || verb == Verb.HELP) {
       Form.Json form = new Form.Json(null, fields.id());
       return new Answered(verb == Verb.HELP ? JsonReplies.help(form) : JsonReplies.ok(form), form);
+    }
+    if (verb == Verb.RESERVE) {
+      Form.Json form = new Form.Json(null, fields.id());
+      return new ParsedLine.Reserve(new Answered(JsonReplies.ok(form), form));
     }
     if (verb.isAccess()) {
       return new ParsedLine.Access(
@@ -180,7 +185,11 @@ final class JsonRequests {
       case LEASE_GRANT ->
           new Request.Change(
               new StoreCommand.LeaseGrant(
-                  origin(fields), fields.requiredNumber(JsonMember.TTL_MS)));
+                  origin(fields),
+                  fields.requiredNumber(JsonMember.TTL_MS),
+                  fields.flag(JsonMember.ENDS_WITH_KEYS)
+                      ? LeaseKind.ENDS_WITH_KEYS
+                      : LeaseKind.ORDINARY));
       case LEASE_KEEPALIVE -> new Request.LeaseKeepAlive(fields.requiredNumber(JsonMember.LEASE));
       case LEASE_TIME -> new Request.LeaseTime(fields.requiredNumber(JsonMember.LEASE));
       case COMPACT ->
@@ -196,6 +205,7 @@ final class JsonRequests {
       case KEEP_ALIVE,
           HELP,
           QUIT,
+          RESERVE,
           AUTH,
           USER_ADD,
           USER_PASSWORD,

@@ -42,6 +42,18 @@ public sealed interface ParsedLine {
    */
   record Quit(Form form) implements ParsedLine {}
 
+  /**
+   * The later requests of this connection may use what is kept for rale-pg.
+   *
+   * @param ok the reply
+   */
+  record Reserve(Answered ok) implements ParsedLine {
+    @Override
+    public Form form() {
+      return ok.form();
+    }
+  }
+
   /** An invalid line. Send the failure in this form, and continue with the next line. */
   record Rejected(Response.Failed failure, Form form) implements ParsedLine {}
 

@@ -8,6 +8,7 @@ import java.util.OptionalInt;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
@@ -279,6 +280,9 @@ public final class RequestWriter {
       txn(line, txn);
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
       line.field("ttl_ms", grant.ttlMs());
+      if (grant.kind() == LeaseKind.ENDS_WITH_KEYS) {
+        line.field("ends_with_keys", true);
+      }
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       line.field("lease", revoke.lease());
     } else if (command instanceof StoreCommand.Compact compact) {

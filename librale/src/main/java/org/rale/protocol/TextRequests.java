@@ -54,6 +54,10 @@ final class TextRequests {
         end(verb, words);
         return new ParsedLine.Quit(unknown);
       }
+      if (verb == Verb.RESERVE) {
+        end(verb, words);
+        return new ParsedLine.Reserve(new Answered("OK", unknown));
+      }
       if (verb.isAccess()) {
         return new ParsedLine.Access(
             AccessCommands.parse(verb, words), unknown, OptionalInt.empty());
@@ -124,6 +128,7 @@ final class TextRequests {
           KEEP_ALIVE,
           HELP,
           QUIT,
+          RESERVE,
           AUTH,
           USER_ADD,
           USER_PASSWORD,

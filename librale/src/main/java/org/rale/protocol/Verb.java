@@ -11,6 +11,7 @@ import static org.rale.protocol.JsonMember.COMPARE;
 import static org.rale.protocol.JsonMember.DSTORE_PORT;
 import static org.rale.protocol.JsonMember.ELSE;
 import static org.rale.protocol.JsonMember.END;
+import static org.rale.protocol.JsonMember.ENDS_WITH_KEYS;
 import static org.rale.protocol.JsonMember.END_BASE64;
 import static org.rale.protocol.JsonMember.FORCE;
 import static org.rale.protocol.JsonMember.FROM;
@@ -102,7 +103,8 @@ enum Verb {
   WATCH("WATCH [prefix] [FROM revision [timeout_ms]]", PREFIX, PREFIX_BASE64, FROM),
   WAIT("WAIT key [revision [timeout_ms]]", KEY, KEY_BASE64, REVISION),
   TXN("TXN (in JSON)", COMPARE, THEN, ELSE, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),
-  LEASE_GRANT("LEASE GRANT ttl", TTL_MS, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),
+  LEASE_GRANT(
+      "LEASE GRANT ttl", TTL_MS, ENDS_WITH_KEYS, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),
   LEASE_KEEPALIVE("LEASE KEEPALIVE lease", LEASE),
   LEASE_REVOKE("LEASE REVOKE lease", LEASE, CLIENT_ID, SEQUENCE, ACKNOWLEDGED, RETRY, SINCE),
   LEASE_TIME("LEASE TIME lease", LEASE),
@@ -137,7 +139,8 @@ enum Verb {
   QUIT("QUIT"),
   PROBE("PROBE name", NAME),
   ROTATE("ROTATE [FORCE]", FORCE, OP, AUTHORITY, AUTHORITY_KEY, CHAIN, SECRET),
-  MOVE("MOVE id ip rale_port dstore_port", NODE_ID, IP, RALE_PORT, DSTORE_PORT);
+  MOVE("MOVE id ip rale_port dstore_port", NODE_ID, IP, RALE_PORT, DSTORE_PORT),
+  RESERVE("RESERVE");
 
   private static final String USER_WORD = "USER";
   private static final String ROLE_WORD = "ROLE";

@@ -161,6 +161,9 @@ final class Applier {
     DStore store = context.store();
     deletionsLeft -= store.resume(Math.max(1, deletionsLeft));
     interrupted = store.isUnfinished();
+    for (long lease : store.takeEmptiedLeases()) {
+      leases.ended(lease);
+    }
     if (!interrupted && StateHashes.isDue(store.appliedIndex())) {
       digest(store.appliedIndex());
     }

@@ -50,7 +50,7 @@ final class PeerInputs {
     if (input instanceof ReplicaInput.FromPeer from) {
       receive(from.sender(), from.message());
     } else if (input instanceof ReplicaInput.LinkUp up) {
-      context.links.up(up.peer());
+      context.links.up(up.peer(), up.version());
       context.succession.tell(up.peer().nodeId());
       gossip.tell(up.peer().nodeId());
       context.capacities.tell(up.peer().nodeId());

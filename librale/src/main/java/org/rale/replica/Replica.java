@@ -84,7 +84,12 @@ public final class Replica {
     StateHashes stateHashes = new StateHashes();
     reports =
         new Reports(
-            context, snapshots, stateHashes, new NodeProblem(context, bootstrap, cutOff), moves);
+            context,
+            snapshots,
+            stateHashes,
+            new NodeProblem(context, bootstrap, cutOff),
+            moves,
+            this::keyWatches);
     coordinator = new MembershipCoordinator(context, operations);
     leases = new Lessor(context, operations);
     requests =
@@ -285,7 +290,11 @@ public final class Replica {
   }
 
   public ReplicaMetrics metrics() {
-    return reports.metrics(requests.keyWatches());
+    return reports.metrics();
+  }
+
+  private int keyWatches() {
+    return requests.keyWatches();
   }
 
   /**

@@ -4,6 +4,7 @@ import org.rale.clusterdb.Lack;
 import org.rale.raft.Location;
 import org.rale.request.Request;
 import org.rale.wire.Handshake;
+import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
@@ -27,8 +28,17 @@ public sealed interface ReplicaInput {
    */
   record FromPeer(Identity sender, PeerMessage message) implements ReplicaInput {}
 
-  /** A link to or from the node passed its handshake. */
-  record LinkUp(Identity peer, int priority) implements ReplicaInput {}
+  /**
+   * A link to or from the node passed its handshake.
+   *
+   * @param version the protocol version that both sides use
+   */
+  record LinkUp(Identity peer, int priority, int version) implements ReplicaInput {
+    /** Reports a link with a node of this release. */
+    public LinkUp(Identity peer, int priority) {
+      this(peer, priority, HandshakeCodec.VERSION);
+    }
+  }
 
   /** A link that this node has dialled at this address is open. */
   record Reached(int nodeId, Location at) implements ReplicaInput {}

@@ -4,8 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.rale.dstore.DStore;
+import org.rale.dstore.StoreLimits;
 import org.rale.raft.LogFault;
 import org.rale.raft.Member;
 import org.rale.raft.PeerStatus;
@@ -29,12 +31,17 @@ final class Reports {
   private final NodeProblem problem;
   private final MemberMoves moves;
 
+  /** Counts the requests that wait for a change of a key. */
+  private final IntSupplier watches;
+
   Reports(
       NodeContext context,
       Snapshots snapshots,
       StateHashes stateHashes,
       NodeProblem problem,
-      MemberMoves moves) {
+      MemberMoves moves,
+      IntSupplier watches) {
+    this.watches = watches;
     this.context = context;
     this.problem = problem;
     this.moves = moves;
@@ -73,10 +80,14 @@ final class Reports {
     fields.add(
         Field.of("election_timeout_ms", (long) raft.timeoutTicks() * context.config.tickMs()));
     list().nodes().forEach(node -> measurements(node).forEach(fields::add));
+    fields.add(Field.of("leases", context.store().unreservedLeaseCount()));
+    fields.add(Field.of("leases_limit", StoreLimits.MAX_LEASES));
+    fields.add(Field.of("watches", watches.getAsInt()));
+    fields.add(Field.of("watches_limit", context.config.maxWaiting()));
     Capacity limit = context.capacities.smallest();
     if (limit != null) {
       fields.add(Field.of("memory_bytes", context.capacities.usedBytes(limit)));
-      fields.add(Field.of("memory_limit_bytes", limit.tableBytes()));
+      fields.add(Field.of("memory_limit_bytes", limit.unreservedBytes()));
       fields.add(Field.of("memory_limit_node", limit.nodeId()));
     }
     String warning = context.capacities.warning();
@@ -95,10 +106,7 @@ final class Reports {
     return new Response.StatusReport(fields);
   }
 
-  /**
-   * @param watches how many requests wait for a change of a key
-   */
-  ReplicaMetrics metrics(int watches) {
+  ReplicaMetrics metrics() {
     RaftStatus raft = context.raft().status();
     DStore store = context.store();
     Capacity limit = context.capacities.smallest();
@@ -110,9 +118,10 @@ final class Reports {
         store.size(),
         store.liveBytes(),
         store.leaseCount(),
-        watches,
+        store.unreservedLeaseCount(),
+        watches.getAsInt(),
         limit == null ? store.heapBytes() : context.capacities.usedBytes(limit),
-        limit == null ? 0 : limit.tableBytes(),
+        limit == null ? 0 : limit.unreservedBytes(),
         context.clusterWarning() != null);
   }
 

@@ -2,6 +2,7 @@ package org.rale.request;
 
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
 
@@ -131,8 +132,15 @@ public sealed interface Request {
    * @param previous whether the changes come with what the keys had before
    * @param range narrows the watch to some of the keys with the prefix, so that changes of the
    *     others can't make its revision too old. It must contain no other keys
+   * @param reserved whether the request may wait in one of the places that are kept for rale-pg
    */
-  record Watch(Bytes prefix, long from, boolean previous, KeyRange range) implements Request {
+  record Watch(Bytes prefix, long from, boolean previous, KeyRange range, boolean reserved)
+      implements Request {
+    /** Creates a request that may not use the reserve. */
+    public Watch(Bytes prefix, long from, boolean previous, KeyRange range) {
+      this(prefix, from, previous, range, false);
+    }
+
     /** Creates a request for the changes of all keys with the prefix. */
     public Watch(Bytes prefix, long from, boolean previous) {
       this(prefix, from, previous, KeyRange.startingWith(prefix));
@@ -156,8 +164,27 @@ public sealed interface Request {
    */
   record Wait(Bytes key, long revision) implements Request {}
 
-  /** Changes the table. This needs the leader. */
-  record Change(StoreCommand command) implements Request {}
+  /**
+   * Changes the table. This needs the leader.
+   *
+   * @param reserved whether the change may use the leases and the space that are kept for rale-pg
+   */
+  record Change(StoreCommand command, boolean reserved) implements Request {
+    /** Creates a change that may not use the reserve. */
+    public Change(StoreCommand command) {
+      this(command, false);
+    }
+
+    /** Returns the same request with another command. */
+    public Change with(StoreCommand other) {
+      return new Change(other, reserved);
+    }
+
+    /** Whether the command needs a table in which leases have kinds. */
+    public boolean needsLeaseKinds() {
+      return command instanceof StoreCommand.LeaseGrant grant && grant.kind() != LeaseKind.ORDINARY;
+    }
+  }
 
   /**
    * Returns the value of a key.

@@ -10,4 +10,17 @@ package org.rale.wire;
  * @param logBytes the most unapplied entries that it should get
  */
 public record Capacity(
-    int nodeId, long incarnation, long heapBytes, long tableBytes, long logBytes) {}
+    int nodeId, long incarnation, long heapBytes, long tableBytes, long logBytes) {
+  /** The largest reserve of space. */
+  public static final long MAX_RESERVE_BYTES = 4 << 20;
+
+  /** Returns the part of {@link #tableBytes} that only changes with the reserve may use. */
+  public long reserveBytes() {
+    return Math.min(MAX_RESERVE_BYTES, tableBytes / 16);
+  }
+
+  /** Returns the size of the table from which other changes that add data are refused. */
+  public long unreservedBytes() {
+    return tableBytes - reserveBytes();
+  }
+}

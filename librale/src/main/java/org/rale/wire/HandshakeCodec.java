@@ -26,7 +26,10 @@ import org.rale.wire.Handshake.Welcome;
  */
 public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
-  public static final int VERSION = 11;
+  public static final int VERSION = 12;
+
+  /** The first version of the nodes that know the reserve, and with it table format 6. */
+  public static final int RESERVE_VERSION = 12;
 
   /** The oldest protocol version that this program speaks: that of the previous release. */
   public static final int OLDEST_VERSION = 11;

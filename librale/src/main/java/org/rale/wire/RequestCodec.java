@@ -26,12 +26,14 @@ final class RequestCodec {
   private static final int REMOVE_INCARNATION = 11;
   private static final int LEASE_KEEP_ALIVE = 12;
   private static final int LEASE_TIME = 13;
+  private static final int RESERVED_CHANGE = 14;
 
   private RequestCodec() {}
 
   static void write(ByteWriter out, Request request) {
     if (request instanceof Request.Change change) {
-      out.u8(CHANGE).bytes(StoreCodec.encode(change.command()));
+      out.u8(change.reserved() ? RESERVED_CHANGE : CHANGE)
+          .bytes(StoreCodec.encode(change.command()));
     } else if (request instanceof Request.Get get) {
       out.u8(GET).bytes(get.key()).bool(get.local());
     } else if (request instanceof Request.Keys keys) {
@@ -76,7 +78,7 @@ final class RequestCodec {
       case PING -> new Request.Ping();
       case STATUS -> new Request.Status();
       case LIST -> new Request.ListNodes();
-      case CHANGE -> new Request.Change(command(in));
+      case CHANGE, RESERVED_CHANGE -> new Request.Change(command(in), kind == RESERVED_CHANGE);
       case GET -> new Request.Get(key(in), in.bool());
       case KEYS -> new Request.Keys(in.bytes(Limits.MAX_KEY_BYTES), limit(in));
       case ADD ->

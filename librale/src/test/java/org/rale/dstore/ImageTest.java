@@ -239,11 +239,11 @@ final class ImageTest {
   @Test
   void snapshotInNewerFormatIsRejectedWithAdviceToUpdate() {
     byte[] newer = pieces.get(0).toByteArray();
-    newer[0] = 6;
+    newer[0] = 7;
     assertThatThrownBy(() -> ImageReader.incremental().add(Bytes.wrap(newer)))
         .isInstanceOf(MalformedException.class)
         .hasMessage(
-            "an image in format 6, newer than format 5 of this program:"
+            "an image in format 7, newer than format 6 of this program:"
                 + " update the program on this node");
   }
 

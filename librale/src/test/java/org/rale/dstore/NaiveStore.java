@@ -3,8 +3,10 @@ package org.rale.dstore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,11 @@ public final class NaiveStore {
   final TreeMap<Bytes, Item> items = new TreeMap<>();
   final Map<ClientId, Client> clients = new HashMap<>();
   final TreeMap<Long, Long> leases = new TreeMap<>();
+  private final Map<Long, LeaseKind> kinds = new HashMap<>();
+
+  /** The leases that end with their keys, and had one after an earlier command. */
+  private final Set<Long> occupied = new HashSet<>();
+
   final Map<Bytes, Long> leaseOf = new HashMap<>();
   private long lastLeaseId;
   private boolean largeLimits;
@@ -79,8 +86,20 @@ public final class NaiveStore {
     lastChange = revision();
     advanced |= StoreCodec.formatOf(command) >= StoreCodec.FORMAT_5;
     Outcome outcome = applyOnce(index, command);
+    endEmptiedLeases();
     lastChange = changed.isEmpty() ? Math.max(lastChange, compacted) : index;
     return outcome;
+  }
+
+  private void endEmptiedLeases() {
+    kinds.keySet().retainAll(leases.keySet());
+    kinds.forEach((lease, kind) -> {
+      if (kind == LeaseKind.ENDS_WITH_KEYS && leaseOf.containsValue(lease)) {
+        occupied.add(lease);
+      } else if (occupied.remove(lease)) {
+        leases.remove(lease);
+      }
+    });
   }
 
   private Outcome applyOnce(long index, StoreCommand command) {
@@ -173,11 +192,15 @@ public final class NaiveStore {
       }
       long id = lastLeaseId == 0 ? index : ++lastLeaseId;
       leases.put(id, grant.ttlMs());
+      kinds.put(id, grant.kind());
       return new Outcome.LeaseGranted(id, grant.ttlMs());
     }
     if (command instanceof StoreCommand.Advance advance) {
       lastChange = Math.max(lastChange, Math.min(advance.revision(), index));
       return new Outcome.Txn(true, index, List.of());
+    }
+    if (command instanceof StoreCommand.AllowLeaseKinds) {
+      return new Outcome.Applied(index);
     }
     if (command instanceof StoreCommand.SkipLeaseIds skip) {
       lastLeaseId +=

@@ -85,7 +85,7 @@ final class RandomCommands {
       case 0 ->
           random.nextInt(20) == 0
               ? new StoreCommand.SkipLeaseIds(random.nextLong() >>> 1)
-              : new StoreCommand.LeaseGrant(origin, ttlMs());
+              : grant(origin);
       case 1 ->
           random.nextInt(3) == 0
               ? new StoreCommand.LeaseRevoke(origin, lease(model))
@@ -98,6 +98,16 @@ final class RandomCommands {
       }
       default -> txn(origin, model);
     };
+  }
+
+  /** Kinds are rare, so that many stores stay in an older format for long. */
+  private StoreCommand grant(Origin origin) {
+    long ttlMs = ttlMs();
+    LeaseKind kind =
+        ttlMs % 7 == 1
+            ? LeaseKind.ENDS_WITH_KEYS
+            : ttlMs % 50 == 2 ? LeaseKind.RESERVED : LeaseKind.ORDINARY;
+    return new StoreCommand.LeaseGrant(origin, ttlMs, kind);
   }
 
   /** One time to live in a hundred is so long that it needs format 5. */

@@ -236,17 +236,17 @@ final class StoreCodecTest {
   @Test
   void commandOrOutcomeInNewerFormatIsRejectedNamingBothVersions() {
     byte[] command = StoreCodec.encode(COMMANDS.get(0)).toByteArray();
-    command[0] = 6;
+    command[0] = 7;
     assertThatThrownBy(() -> StoreCodec.decode(Bytes.wrap(command)))
         .isInstanceOf(MalformedException.class)
         .hasMessage(
-            "a command in format 6, newer than format 5 of this program:"
+            "a command in format 7, newer than format 6 of this program:"
                 + " update the program on this node");
     byte[] outcome = OutcomeCodec.encode(OUTCOMES.get(0)).toByteArray();
     outcome[0] = (byte) 200;
     assertThatThrownBy(() -> OutcomeCodec.decode(Bytes.wrap(outcome)))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("an outcome in format 200, newer than format 5");
+        .hasMessageContaining("an outcome in format 200, newer than format 6");
   }
 
   @Test

@@ -32,11 +32,11 @@ import org.rale.wire.Capacity;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** Node 1 has room for its own session, of 295 bytes, and ten keys of 2,000 bytes each. */
+/** Beside the reserve, node 1 has room for its own session, of 295 bytes, and ten keys of 2,000 bytes each. */
 final class HeapLimitTest {
-  private static final HeapLimits HEAP = new HeapLimits(128 << 20, 20_295, 10_000, 60_000);
+  private static final HeapLimits HEAP = new HeapLimits(128 << 20, 21_648, 10_000, 60_000);
   private static final String VALUE = "v".repeat(1_854);
-  private static final Capacity SMALL_THREE = new Capacity(3, 103, 64 << 20, 4_295, 1_000);
+  private static final Capacity SMALL_THREE = new Capacity(3, 103, 64 << 20, 4_581, 1_000);
 
   private ManualReplica node = ManualReplica.withHeap(ManualReplica.THREE, HEAP);
 
@@ -309,7 +309,7 @@ final class HeapLimitTest {
   void S_16_overwritesAreRefusedWhileCompactionRetainsTooManyOldValues() {
     node =
         ManualReplica.withHeap(
-                ManualReplica.THREE, new HeapLimits(128 << 20, 20_295, 10_000, 25_000))
+                ManualReplica.THREE, new HeapLimits(128 << 20, 21_648, 10_000, 25_000))
             .leading();
     fill(10);
     AtomicBoolean rewriting = new AtomicBoolean(true);

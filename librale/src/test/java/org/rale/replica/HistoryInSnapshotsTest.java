@@ -20,7 +20,7 @@ final class HistoryInSnapshotsTest {
     node.hear(3, node.refused());
     List<Message.SnapshotPiece> pieces = node.messages(3, Message.SnapshotPiece.class);
     assertThat(pieces.get(pieces.size() - 1).last()).isTrue();
-    assertThat(formats(pieces.stream().map(Message.SnapshotPiece::data).toList())).contains(4, 5);
+    assertThat(formats(pieces.stream().map(Message.SnapshotPiece::data).toList())).contains(4, 6);
   }
 
   @Test
@@ -30,6 +30,6 @@ final class HistoryInSnapshotsTest {
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
     List<Bytes> pieces = new ArrayList<>();
     node.compaction().store().pieces(1_000).forEachRemaining(pieces::add);
-    assertThat(formats(pieces)).contains(4, 5);
+    assertThat(formats(pieces)).contains(4, 6);
   }
 }

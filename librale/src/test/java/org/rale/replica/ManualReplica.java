@@ -143,8 +143,7 @@ final class ManualReplica implements NodeOutbox {
     DStore store = new DStore();
     if (meta.index() > 0) {
       try {
-        store.apply(
-            meta.index(), StoreCodec.encode(new StoreCommand.Advance(Origin.NONE, meta.index())));
+        store.apply(meta.index(), StoreCodec.encode(new StoreCommand.AllowLeaseKinds()));
       } catch (MalformedException e) {
         throw new AssertionError(e);
       }
@@ -237,6 +236,11 @@ final class ManualReplica implements NodeOutbox {
   ManualReplica leading() {
     link(2);
     link(3);
+    return elected();
+  }
+
+  /** Does the same with the links that the test has made. */
+  ManualReplica elected() {
     while (messages(2, Message.PreVoteRequest.class).isEmpty()) {
       turn(new ReplicaInput.Tick());
     }

@@ -58,7 +58,7 @@ final class ReportsTest {
     one.paths.put(2, UDP);
     one.paths.put(3, PathInfo.of(PathInfo.Use.NONE, PathInfo.UNKNOWN));
     List<String> names = one.replica().status().fields().stream().map(Field::name).toList();
-    assertThat(names.subList(names.indexOf("election_timeout_ms") + 1, names.size()))
+    assertThat(names.subList(names.indexOf("election_timeout_ms") + 1, names.indexOf("leases")))
         .containsExactly(
             "peer_2_path",
             "peer_2_rtt_ms",

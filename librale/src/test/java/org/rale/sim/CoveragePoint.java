@@ -89,6 +89,7 @@ enum CoveragePoint implements Coverage.Situation {
   LEASE_KEPT("leases kept alive", 13_000),
   LEASE_EXPIRED("leases whose time was up", 2_200),
   LEASE_REVOKED("leases revoked", 1_200),
+  LEASE_EMPTIED("leases that ended with their last key", 20),
   LEASE_ABANDONED("leases that had to end in time while leaders changed", 10),
   SUCCESSOR("clusters founded again or restored that had to grant other lease ids", 20),
   REBUILT("rebuilt nodes that were told to found a cluster", 10),

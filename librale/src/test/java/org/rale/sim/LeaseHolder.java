@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -64,8 +65,11 @@ final class LeaseHolder {
 
   private void grant() {
     long ttlMs = dice.between(1_000, 2_500);
+    LeaseKind kind = ttlMs % 4 == 0 ? LeaseKind.ENDS_WITH_KEYS : LeaseKind.ORDINARY;
     caller.call(
-        new Request.Change(new StoreCommand.LeaseGrant(caller.origin(), ttlMs)),
+        new Request.Change(
+            new StoreCommand.LeaseGrant(caller.origin(), ttlMs, kind),
+            /* reserved= */ ttlMs % 3 == 0),
         (response, sent) -> {
           if (response instanceof Response.LeaseGranted granted) {
             leases.add(granted.lease());

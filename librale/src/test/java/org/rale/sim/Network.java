@@ -28,6 +28,7 @@ final class Network {
 
   private final World world;
   private final Dice dice;
+  final OlderReleases releases;
 
   /** By the ids of both ends, the lower one first. */
   private final TreeMap<Integer, Link> links = new TreeMap<>();
@@ -53,6 +54,7 @@ final class Network {
   Network(World world) {
     this.world = world;
     this.dice = world.dice.split();
+    this.releases = new OlderReleases(world, dice.split());
   }
 
   void begin() {
@@ -309,8 +311,9 @@ final class Network {
     world.trace.add("link between", from.id(), "and", to.id());
     world.judges.disks.linked(from, dialled);
     world.judges.disks.linked(to, dialler);
-    from.deliver(new ReplicaInput.LinkUp(dialled, target.priority()));
-    to.deliver(new ReplicaInput.LinkUp(dialler, from.machine.priority()));
+    int version = releases.version(from.id(), to.id());
+    from.deliver(new ReplicaInput.LinkUp(dialled, target.priority(), version));
+    to.deliver(new ReplicaInput.LinkUp(dialler, from.machine.priority(), version));
   }
 
   void send(NodeProcess from, int to, PeerMessage message) {
@@ -330,6 +333,7 @@ final class Network {
     }
     Link link = link(from.id(), to);
     if (link != null) {
+      releases.sent(from, to, message);
       link.send(from, message);
     }
   }

@@ -63,7 +63,8 @@ final class ReferenceModel {
     StoreCommand command = decode(bytes.bytes());
     if (!hasLargeLimits()
         && entry.index() > inherited
-        && !(command instanceof StoreCommand.Advance)) {
+        && !(command instanceof StoreCommand.Advance)
+        && !(command instanceof StoreCommand.AllowLeaseKinds)) {
       throw new SimFailure("entry " + entry.index() + " is applied to a table in an older format");
     }
     Origin origin = command.origin();
@@ -77,7 +78,12 @@ final class ReferenceModel {
     if (command instanceof StoreCommand.Put put) {
       puts.putIfAbsent(put.value(), entry.index());
     }
+    List<Long> before = model.leases();
     Outcome outcome = model.apply(entry.index(), command);
+    if (!(outcome instanceof Outcome.LeaseEnded) && model.leases().size() < before.size()) {
+      coverage.saw(CoveragePoint.LEASE_EMPTIED);
+      before.stream().filter(lease -> !model.leases().contains(lease)).forEach(leases::revoking);
+    }
     outcomes.put(entry.index(), outcome);
     revisions.put(entry.index(), model.revision());
     if (command instanceof StoreCommand.Compact compact && outcome instanceof Outcome.Compacted) {

@@ -116,6 +116,7 @@ final class Simulation {
       world.schedule.after(late, machine::start);
     }
     world.network.begin();
+    world.network.releases.begin();
     clients.forEach(Client::begin);
     steps.begin();
     watchers.begin();

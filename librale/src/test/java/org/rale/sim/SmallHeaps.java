@@ -27,12 +27,20 @@ final class SmallHeaps {
   private static final int KEYS_PER_WRITE = 4;
   private static final long WRITE_BYTES = KEYS_PER_WRITE * HeapCost.ofRow(12, 0, false);
 
+  /** Just fits into the smallest reserve. */
+  private static final int AGENT_BYTES = 470;
+
   private final World world;
   private final Dice dice;
+  private long capacity;
+
+  /** The capacity without the reserve. */
   private long limit;
+
   private int keys;
   private int underWay;
   private boolean refused;
+  private boolean reserveUsed;
 
   SmallHeaps(long seed, World world) {
     this.world = world;
@@ -48,9 +56,10 @@ final class SmallHeaps {
     world.network.mend();
     List<Machine> machines = world.members().stream().map(process -> process.machine).toList();
     Machine smallest = dice.pick(machines);
-    limit = 2 * metrics(world.members().get(0)).memoryBytes() + dice.between(10_000, 60_000);
+    capacity = 2 * metrics(world.members().get(0)).memoryBytes() + dice.between(10_000, 60_000);
+    limit = capacity - capacity / 16;
     for (Machine machine : machines) {
-      long table = machine == smallest ? limit : limit * dice.between(2, 5);
+      long table = machine == smallest ? capacity : capacity * dice.between(2, 5);
       machine.limitHeap(new HeapLimits(8 * table, table, table / 16, 4 * table + (64 << 10)));
       machine.crash(false);
       machine.startIn(0);
@@ -67,6 +76,7 @@ final class SmallHeaps {
       smallest.crash(dice.chance(0.5));
     }
     await("a full store", this::writeUntilFull);
+    await("a write with the reserve (S-29)", this::writeWithReserve);
     smallest.startIn(0);
     await(
         "equal tables",
@@ -99,6 +109,19 @@ final class SmallHeaps {
     return false;
   }
 
+  private boolean writeWithReserve() {
+    if (!reserveUsed) {
+      StoreCommand put =
+          new StoreCommand.Put(Origin.NONE, Bytes.utf8("agent"), Bytes.wrap(new byte[AGENT_BYTES]));
+      dice.pick(world.members())
+          .submit(
+              new Request.Change(put, /* reserved= */ true),
+              1_000,
+              response -> reserveUsed |= response instanceof Response.Stored);
+    }
+    return reserveUsed;
+  }
+
   private void write(NodeProcess process) {
     List<TxnOp> puts = new ArrayList<>();
     for (int i = 0; i < KEYS_PER_WRITE; i++) {
@@ -126,17 +149,17 @@ final class SmallHeaps {
     } while (!done.getAsBoolean());
   }
 
-  /** Refused writes add no keys, but sessions may still grow, by a quarter of the limit at most. */
+  /** Refused writes add no keys, but sessions may grow, by a quarter of the capacity at most. */
   private void requireWithinLimit(NodeProcess process) {
     ReplicaMetrics metrics = metrics(process);
-    if (metrics.memoryLimitBytes() == limit && metrics.memoryBytes() > limit + limit / 4) {
+    if (metrics.memoryLimitBytes() == limit && metrics.memoryBytes() > capacity + capacity / 4) {
       throw new SimFailure(
           "the table of node "
               + process.id()
               + " takes "
               + metrics.memoryBytes()
               + " bytes, and the smallest voter has room for "
-              + limit);
+              + capacity);
     }
   }
 

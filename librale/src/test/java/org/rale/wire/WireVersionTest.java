@@ -46,15 +46,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 0b 0b 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0c 0b 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 0b 0b 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0c 0b 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 0b 0b 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 0c 0b 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -235,18 +235,18 @@ class WireVersionTest {
     bytes[OLDEST_AT] = 4;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 4 to 10, the other in 11 to 11");
+        .hasMessageContaining("in versions 4 to 10, the other in 11 to 12");
   }
 
   @Test
   void handshakeWithOnlyNewerVersionsFailsWithUpgradeHint() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 13;
-    bytes[OLDEST_AT] = 12;
+    bytes[VERSION_AT] = 14;
+    bytes[OLDEST_AT] = 13;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 12 to 13, the other in 11 to 11: upgrade the"
+            "one node speaks the protocol in versions 13 to 14, the other in 11 to 12: upgrade the"
                 + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;

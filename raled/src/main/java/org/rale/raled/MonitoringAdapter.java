@@ -50,6 +50,7 @@ record MonitoringAdapter(
         config.nodeName(),
         Build.CURRENT.version(),
         net.connections(),
+        net.fullestPort().share(),
         net.plainClients().count(),
         net.transport().unprotectedLinks(),
         net.transport().formerSecretLinks(),

@@ -17,6 +17,7 @@ import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Renewal;
 import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.limits.ConnectionGate;
 import org.rale.raled.listen.Network;
 import org.rale.raled.process.ServiceManager;
 import org.rale.raled.security.SecurityContext;
@@ -98,6 +99,9 @@ final class StatusFields implements AutoCloseable {
       addStorage(fields, node);
       fields.addAll(net.transport().linkFields());
     }
+    ConnectionGate.Usage port = net.fullestPort();
+    fields.add(Field.of("connections", port.served()));
+    fields.add(Field.of("connections_limit", port.limit()));
     addSettings(fields);
     fields.add(Field.of("node_ip", config.nodeIp()));
     fields.add(Field.of("rale_port", config.ralePort()));

@@ -79,9 +79,7 @@ public final class UsersKey {
       return names(txn) ? null : change;
     } else if (command instanceof StoreCommand.NestedTxn nested && touches(nested.txn())) {
       Step.Branch txn = hide(nested.txn());
-      return txn == null
-          ? null
-          : new Request.Change(new StoreCommand.NestedTxn(nested.origin(), txn));
+      return txn == null ? null : change.with(new StoreCommand.NestedTxn(nested.origin(), txn));
     }
     if (command instanceof StoreCommand.NestedTxn
         || command instanceof StoreCommand.Compact

@@ -276,6 +276,7 @@ public record StoreDiagnosis(Cluster cluster) {
                 "Delete keys, or raise max_size on all nodes and "
                     + ServiceAdvice.of(cluster).restartEach()))
         .ifPresent(findings::add);
+    findings.addAll(LimitFindings.of(cluster, observer));
     cluster.serving().forEach(node -> disk(node).ifPresent(findings::add));
     return findings;
   }

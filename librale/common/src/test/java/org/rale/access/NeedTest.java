@@ -76,6 +76,7 @@ final class NeedTest {
     decided.put(change(new StoreCommand.LeaseExpire(7)), new Need.Admin());
     decided.put(change(new StoreCommand.Advance(Origin.NONE, 0)), new Need.Admin());
     decided.put(change(new StoreCommand.SkipLeaseIds(7)), new Need.Admin());
+    decided.put(change(new StoreCommand.AllowLeaseKinds()), new Need.Admin());
     decided.put(
         change(
             new StoreCommand.Txn(

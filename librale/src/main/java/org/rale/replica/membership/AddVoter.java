@@ -183,6 +183,17 @@ final class AddVoter implements MembershipTask {
       enterStep(Step.REACH);
       return;
     }
+    // BESIDE-0.9: the node would stop at the first entry or snapshot of format 6.
+    if (context.links.lacksReserve(node.id())
+        && context.format.allowsLeaseKinds()
+        && !change.isUnderWay()) {
+      operation.waitAgain(false);
+      end(
+          Failures.refused(
+              "node " + node.id() + " runs release 0.9, which cannot read this cluster's data",
+              "upgrade that node, and add it again; the membership is unchanged"));
+      return;
+    }
     long incarnation = peer.map(Identity::incarnation).orElse(0L);
     Member learner =
         new Member(

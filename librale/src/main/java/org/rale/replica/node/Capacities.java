@@ -169,6 +169,6 @@ public final class Capacities {
   }
 
   private long percentUsed(Capacity limit) {
-    return 100 * usedBytes(limit) / Math.max(1, limit.tableBytes());
+    return 100 * usedBytes(limit) / Math.max(1, limit.unreservedBytes());
   }
 }

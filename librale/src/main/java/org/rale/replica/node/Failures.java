@@ -117,14 +117,15 @@ public final class Failures {
    * Like {@link #storeFull}, for the limit that follows from the heap of the smallest voter. The
    * sizes are bytes of memory.
    */
-  public static Failed heapFull(String what, long wanted, long used, long underWay, Capacity node) {
+  public static Failed heapFull(
+      String what, long wanted, long used, long underWay, long limit, Capacity node) {
     return new Failed(
         ErrorCode.STORE_FULL,
         "the store is full",
         "the data takes "
             + used
             + " of the "
-            + node.tableBytes()
+            + limit
             + " bytes of memory that the heap of node "
             + node.nodeId()
             + " allows, "
@@ -242,6 +243,14 @@ public final class Failures {
         ErrorCode.LEASE_NOT_FOUND,
         "lease not found: " + lease,
         "it has ended, and its keys with it; LEASE GRANT creates a new one");
+  }
+
+  /** The refusal of a kind of lease, while the table has an older format. */
+  public static Failed noLeaseKinds() {
+    return Failed.of(
+        ErrorCode.NOT_SUPPORTED,
+        "this kind of lease needs release 0.10 on every member",
+        "grant an ordinary lease, or upgrade and start all members; DOCTOR shows their versions");
   }
 
   /**

@@ -2,11 +2,14 @@ package org.rale.replica.node;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.replica.ReplicaConfig;
 import org.rale.wire.Handshake.Refused;
+import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
 /** Remembers which nodes are linked to this one, and why others are not. */
@@ -21,6 +24,9 @@ public final class Links {
   private record Logged(String reason, long tick) {}
 
   private final Map<Integer, Identity> up = new HashMap<>();
+
+  /** BESIDE-0.9: the linked nodes that know neither the reserve nor table format 6. */
+  private final Set<Integer> withoutReserve = new HashSet<>();
 
   /** The last node in a cluster that was linked to this one, or refused it. */
   private @Nullable Identity caller;
@@ -37,7 +43,15 @@ public final class Links {
     repeatTicks = config.ticks(REPEAT_MS);
   }
 
-  public void up(Identity peer) {
+  /**
+   * @param version the protocol version of the link
+   */
+  public void up(Identity peer, int version) {
+    if (version < HandshakeCodec.RESERVE_VERSION) {
+      withoutReserve.add(peer.nodeId());
+    } else {
+      withoutReserve.remove(peer.nodeId());
+    }
     if (peer.inCluster()) {
       caller = peer;
     }
@@ -48,6 +62,16 @@ public final class Links {
 
   public void down(int nodeId) {
     up.remove(nodeId);
+    withoutReserve.remove(nodeId);
+  }
+
+  /** Whether the node is linked, and knows neither the reserve nor table format 6. */
+  public boolean lacksReserve(int nodeId) {
+    return withoutReserve.contains(nodeId);
+  }
+
+  boolean anyLacksReserve() {
+    return !withoutReserve.isEmpty();
   }
 
   public void failed(int nodeId, String reason) {

@@ -43,6 +43,9 @@ public final class KeyWatches {
   /** The cost of examining one change, in bytes of the turn's reply budget. */
   private static final long LOOK_BYTES = 64;
 
+  /** The part of {@code maxWaiting} that is added for watches with the reserve (S-29). */
+  private static final int RESERVE_DIVISOR = 16;
+
   private final NodeContext context;
   private final Operations operations;
   private final int maxWaiting;
@@ -134,7 +137,9 @@ public final class KeyWatches {
 
   /** Lets a request wait that has seen all that is applied. */
   private void await(Operation operation) {
-    if (admitted.size() < maxWaiting || admitted.contains(operation)) {
+    boolean reserved = operation.request() instanceof Request.Watch watch && watch.reserved();
+    int places = maxWaiting + (reserved ? Math.ceilDiv(maxWaiting, RESERVE_DIVISOR) : 0);
+    if (admitted.size() < places || admitted.contains(operation)) {
       admitted.add(operation);
       waiting.put(operation.id, operation);
     } else {

@@ -26,11 +26,11 @@ import org.rale.wire.PeerMessage;
  * <p>The table knows which leases there are. When each one was last renewed is in the memory of a
  * majority ({@link Renewals}).
  *
- * <p><b>The promise.</b> If a GRANT or KEEPALIVE was answered with OK and nobody revokes the lease,
- * it stays in the table until its holder has counted its ttl from the moment at which it
- * <i>sent</i> that request. This holds if all clocks run at the same rate. If the holder's clock
- * may be slower than a node's by a fraction r, the holder must count only (1 - r) of the ttl. The
- * simulator tries 5 %.
+ * <p><b>The promise.</b> If a GRANT or KEEPALIVE was answered with OK and nobody revokes the lease
+ * (or empties one that ends with its keys), it stays in the table until its holder has counted its
+ * ttl from the moment at which it <i>sent</i> that request. This holds if all clocks run at the
+ * same rate. If the holder's clock may be slower than a node's by a fraction r, the holder must
+ * count only (1 - r) of the ttl. The simulator tries 5 %.
  *
  * <p><b>How it is kept.</b>
  *
@@ -107,7 +107,7 @@ public final class Lessor {
   /** An entry was applied. It may be the first one of a term that this node leads. */
   public void applied(Entry entry, @Nullable Outcome outcome) {
     if (outcome instanceof Outcome.LeaseEnded ended) {
-      renewals.ended(ended.lease());
+      ended(ended.lease());
     }
     if (!context.leads() || entry.term() != context.raft().term()) {
       return;
@@ -115,10 +115,17 @@ public final class Lessor {
     Tenure open = open();
     if (open == null) {
       begin();
-    } else if (outcome instanceof Outcome.LeaseEnded ended) {
-      open.deadlines().forget(ended.lease());
     } else if (outcome instanceof Outcome.LeaseGranted granted) {
       renewHere(open, granted.lease());
+    }
+  }
+
+  /** Forgets a lease that has left the table. */
+  public void ended(long lease) {
+    renewals.ended(lease);
+    Tenure open = open();
+    if (open != null) {
+      open.deadlines().forget(lease);
     }
   }
 
@@ -247,7 +254,7 @@ public final class Lessor {
     Tenure open = open();
     received.forEach(each -> handle(open, each.from(), each.message()));
     received.clear();
-    if (open == null || !context.format.isCurrent()) {
+    if (open == null || !context.format.hasFormat5()) {
       return;
     }
     if (recovery != null && recovery.advance()) {
@@ -306,7 +313,7 @@ public final class Lessor {
     }
     next.removeIf(waiting -> waiting.operation().isDone());
     // No lease ends while its renewal has to wait.
-    if (context.format.isCurrent()) {
+    if (context.format.hasFormat5()) {
       open.deadlines().expire(lease -> context.proposeOwn(new StoreCommand.LeaseExpire(lease)));
     }
   }
@@ -327,7 +334,7 @@ public final class Lessor {
     if (open == null) {
       return Long.MAX_VALUE;
     }
-    return recovery != null || !context.format.isCurrent()
+    return recovery != null || !context.format.hasFormat5()
         ? 0
         : Math.min(open.deadlines().idleTicks(), open.announcements().idleTicks());
   }

@@ -145,7 +145,7 @@ public final class Operation {
 
   public void stamp(Origin origin) {
     if (request instanceof Request.Change change) {
-      request = new Request.Change(change.command().withOrigin(origin));
+      request = change.with(change.command().withOrigin(origin));
     }
   }
 
@@ -283,7 +283,7 @@ public final class Operation {
       uncertain = true;
       if (request instanceof Request.Change change) {
         StoreCommand command = change.command();
-        request = new Request.Change(command.withOrigin(command.origin().asRetry()));
+        request = change.with(command.withOrigin(command.origin().asRetry()));
       } else if (request instanceof Request.Remove remove && remove.incarnation() == 0) {
         request = new Request.Remove(remove.id(), meantIncarnation);
       }

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
@@ -53,7 +54,7 @@ public final class Proposals {
       operations.park(operation, false);
       return;
     }
-    Response refusal = sizeLimit.refusal(change.command());
+    Response refusal = sizeLimit.refusal(change);
     if (refusal != null) {
       operations.answer(operation, refusal);
       return;
@@ -71,13 +72,27 @@ public final class Proposals {
       operations.refused(operation, busy);
       return;
     }
+    if (change.needsLeaseKinds() && !context.format.allowsLeaseKinds()) {
+      operations.answer(operation, Failures.noLeaseKinds());
+      return;
+    }
     if (!forwardOrder.take(operation)) {
       operations.answer(operation, Failures.outOfTurn());
       return;
     }
     operation.asked();
-    context.ask(new Input.Propose(operation.id, StoreCodec.encode(change.command())));
-    sizeLimit.appended(change.command());
+    context.ask(new Input.Propose(operation.id, StoreCodec.encode(command(change))));
+    sizeLimit.appended(change);
+  }
+
+  /** Returns the command for the log, which takes its lease from the reserve if it may. */
+  private StoreCommand command(Request.Change change) {
+    return change.reserved()
+            && change.command() instanceof StoreCommand.LeaseGrant grant
+            && grant.kind() == LeaseKind.ORDINARY
+            && context.format.allowsLeaseKinds()
+        ? new StoreCommand.LeaseGrant(grant.origin(), grant.ttlMs(), LeaseKind.RESERVED)
+        : change.command();
   }
 
   /** Raft has appended the change with this token to the log. */

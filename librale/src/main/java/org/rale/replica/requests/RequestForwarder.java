@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
 import org.rale.request.ErrorCode;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.wire.PeerMessage;
@@ -65,6 +67,16 @@ public final class RequestForwarder {
         && !waiting.isEmpty()
         && (underWay.isEmpty() || bytes + waiting.peek().bytes <= WINDOW_BYTES)) {
       Operation operation = waiting.remove();
+      Request request = operation.request();
+      // BESIDE-0.9: such a leader would close the link.
+      if (request instanceof Request.Change change && context.links.lacksReserve(leader)) {
+        if (change.needsLeaseKinds()) {
+          operation.waitAgain(false);
+          operations.answer(operation, Failures.noLeaseKinds());
+          continue;
+        }
+        request = new Request.Change(change.command());
+      }
       operation.forwarded(leader);
       underWay.put(operation.id, operation);
       bytes += operation.bytes;
@@ -76,7 +88,7 @@ public final class RequestForwarder {
               connection(operation),
               operation.after(),
               (int) Math.min(leftMs, Integer.MAX_VALUE),
-              operation.request()));
+              request));
     }
   }
 

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.DStore;
 import org.rale.dstore.HeapCost;
 import org.rale.dstore.Item;
 import org.rale.dstore.Step;
@@ -12,6 +13,7 @@ import org.rale.dstore.TxnOp;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.Quota;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Capacity;
 
@@ -25,6 +27,11 @@ import org.rale.wire.Capacity;
  * The room that a write frees counts only when it is applied. So near a limit, a write may be
  * refused that would have fitted a moment later. A transaction counts as much as the branch that
  * adds more, without the room that its deletes free.
+ *
+ * <p>A change with the reserve may use the rest of the capacity, and exceed {@code max_size} by as
+ * much (S-29). Client sessions and leases do not count for it: no limit on space refuses them, so
+ * they would use the reserve up. Nor do the unapplied changes of other clients, which were admitted
+ * below their own limit.
  */
 public final class SizeLimit {
   /** What an item takes beside its key and value, in bytes; see {@code DStore.liveBytes}. */
@@ -65,8 +72,15 @@ public final class SizeLimit {
     }
   }
 
+  /** One of the limits, with the bytes that are used and those that unapplied changes may add. */
+  private record Space(long used, long underWay, long limit) {
+    boolean isExceededBy(long added) {
+      return added > 0 && used + underWay + added > limit;
+    }
+  }
+
   /** An entry that this leader appended, and the memory that it may add to the table. */
-  private record Pending(long index, long heapBytes) {}
+  private record Pending(long index, long heapBytes, boolean reserved) {}
 
   private final NodeContext context;
 
@@ -74,6 +88,7 @@ public final class SizeLimit {
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
   private long pendingHeapBytes;
+  private long pendingReservedBytes;
 
   /** The term of {@link #pending}, and the last entry that the log had before them. */
   private long term;
@@ -91,7 +106,8 @@ public final class SizeLimit {
    * <p>More room takes a restart of each node, and so the lock of {@code rale-restart}. Its key is
    * therefore never refused. Nor is a lease, since the number of leases has its own limit.
    */
-  public @Nullable Response refusal(StoreCommand command) {
+  public @Nullable Response refusal(Request.Change change) {
+    StoreCommand command = change.command();
     if (command instanceof StoreCommand.LeaseGrant) {
       return null;
     }
@@ -102,20 +118,39 @@ public final class SizeLimit {
     }
     long maxSize = context.config.maxSizeBytes();
     Capacity node = context.capacities.smallest();
-    long unapplied = context.raft().unappliedBytes();
-    long underWay = pendingHeapBytes;
-    long used = node == null ? 0 : context.capacities.usedBytes(node);
     Growth growth = growth(command, true);
-    long live = context.store().liveBytes();
-    if (maxSize > 0 && growth.live() > 0 && live + unapplied + growth.live() > maxSize) {
-      return Failures.storeFull(what(command), growth.live(), live, unapplied, maxSize);
+    Space live = change.reserved() ? liveWithReserve(maxSize, node) : live(maxSize);
+    if (maxSize > 0 && live.isExceededBy(growth.live())) {
+      return Failures.storeFull(
+          what(command), growth.live(), live.used(), live.underWay(), live.limit());
+    }
+    if (node == null) {
+      return null;
     }
     long added =
         lacksRoomToCopy(fullCost) || context.heap.isFilledByRewrite() ? fullCost : growth.heap();
-    if (node != null && added > 0 && used + underWay + added > node.tableBytes()) {
-      return Failures.heapFull(what(command), added, used, underWay, node);
-    }
-    return null;
+    Space heap =
+        change.reserved()
+            ? new Space(context.store().rowsHeapBytes(), pendingReservedBytes, node.tableBytes())
+            : heap(node);
+    return heap.isExceededBy(added)
+        ? Failures.heapFull(what(command), added, heap.used(), heap.underWay(), heap.limit(), node)
+        : null;
+  }
+
+  private Space heap(Capacity node) {
+    return new Space(context.capacities.usedBytes(node), pendingHeapBytes, node.unreservedBytes());
+  }
+
+  private Space live(long maxSize) {
+    return new Space(context.store().liveBytes(), context.raft().unappliedBytes(), maxSize);
+  }
+
+  private Space liveWithReserve(long maxSize, @Nullable Capacity node) {
+    DStore store = context.store();
+    long keys = store.liveBytes() - store.sessionsLiveBytes() - LEASE_BYTES * store.leaseCount();
+    long reserve = node == null ? Capacity.MAX_RESERVE_BYTES : node.reserveBytes();
+    return new Space(keys, pendingReservedBytes, maxSize + reserve);
   }
 
   private boolean isNearLimit(long heapBytes) {
@@ -124,7 +159,7 @@ public final class SizeLimit {
     return context.config.maxSizeBytes() != 0
         || (node != null
             && context.capacities.usedBytes(node) + pendingHeapBytes + heapBytes
-                > node.tableBytes());
+                > node.unreservedBytes());
   }
 
   /**
@@ -150,9 +185,10 @@ public final class SizeLimit {
   }
 
   /** Counts a command that Raft has just appended to the log. */
-  void appended(StoreCommand command) {
-    long heapBytes = growth(command, false).heap();
-    pending.add(new Pending(context.raft().lastIndex(), heapBytes));
+  void appended(Request.Change change) {
+    long heapBytes = growth(change.command(), false).heap();
+    pending.add(new Pending(context.raft().lastIndex(), heapBytes, change.reserved()));
+    pendingReservedBytes += change.reserved() ? heapBytes : 0;
     pendingHeapBytes += heapBytes;
   }
 
@@ -170,7 +206,7 @@ public final class SizeLimit {
     return node != null
         && context.store().appliedIndex() < inheritedThrough
         && context.capacities.usedBytes(node) + MAX_EXPANSION * context.raft().unappliedBytes()
-            > node.tableBytes();
+            > node.unreservedBytes();
   }
 
   private void forgetApplied() {
@@ -179,9 +215,12 @@ public final class SizeLimit {
       inheritedThrough = context.raft().lastIndex();
       pending.clear();
       pendingHeapBytes = 0;
+      pendingReservedBytes = 0;
     }
     while (!pending.isEmpty() && pending.getFirst().index() <= context.store().appliedIndex()) {
-      pendingHeapBytes -= pending.removeFirst().heapBytes();
+      Pending applied = pending.removeFirst();
+      pendingHeapBytes -= applied.heapBytes();
+      pendingReservedBytes -= applied.reserved() ? applied.heapBytes() : 0;
     }
   }
 

@@ -75,6 +75,11 @@ public final class FakeServer implements AutoCloseable {
     /** The next request; null when the client is gone. */
     public String read() throws IOException {
       String line = reader.readLine();
+      // An agent begins with this claim. The answer is that of release 0.9.
+      if ("{\"command\":\"RESERVE\",\"id\":\"reserve\"}".equals(line)) {
+        write("{\"status\":\"error\",\"id\":\"reserve\",\"code\":\"BAD_REQUEST\"}\n");
+        line = reader.readLine();
+      }
       if (line != null) {
         requests.add(line);
       }

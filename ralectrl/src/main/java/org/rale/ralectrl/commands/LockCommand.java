@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import org.rale.InstalledFiles;
 import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.WithReserve;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
@@ -72,7 +74,9 @@ final class LockCommand implements Subcommand {
     LockedRun.Plan plan = plan(arguments);
     ClusterClient client =
         new ClusterClient(
-            context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT));
+            context.servers(),
+            access(plan, context.access()),
+            context.timeout(CommandContext.REQUEST_TIMEOUT));
     try {
       requireExecutable(plan.command().get(0), context.environment());
       exitCode = new LockedRun(plan, client, context.output()).run();
@@ -83,6 +87,11 @@ final class LockCommand implements Subcommand {
       // Lower exit codes are reserved for the command.
       throw Failure.of(ExitCode.LOCK_FAILED, e.code(), e.text(), e.details(), e.hint());
     }
+  }
+
+  /** A higher limit takes a restart of each node, so no limit may refuse the lock for that. */
+  private static ConnectionSecurity access(LockedRun.Plan plan, ConnectionSecurity access) {
+    return plan.name().equals("rale-restart") ? new WithReserve(access) : access;
   }
 
   @Override

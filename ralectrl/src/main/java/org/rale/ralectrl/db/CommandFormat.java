@@ -2,9 +2,11 @@ package org.rale.ralectrl.db;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.client.output.Quoted;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCodec;
@@ -41,12 +43,19 @@ record CommandFormat(boolean values) {
     if (command instanceof StoreCommand.Advance advance) {
       return name(command) + " " + advance.revision();
     }
-    if (command instanceof StoreCommand.SkipLeaseIds) {
+    if (command instanceof StoreCommand.SkipLeaseIds
+        || command instanceof StoreCommand.AllowLeaseKinds) {
       return name(command);
     }
     return command instanceof StoreCommand.LeaseGrant grant
-        ? name(command) + " " + grant.ttlMs() + " ms"
+        ? name(command) + " " + grant.ttlMs() + " ms" + kind(grant).map(" "::concat).orElse("")
         : name(command) + " " + lease(command);
+  }
+
+  private static Optional<String> kind(StoreCommand.LeaseGrant grant) {
+    return grant.kind() == LeaseKind.ORDINARY
+        ? Optional.empty()
+        : Optional.of(grant.kind().name().toLowerCase(Locale.ROOT));
   }
 
   private static String txn(List<?> conditions, List<?> then, List<?> otherwise) {
@@ -97,6 +106,7 @@ record CommandFormat(boolean values) {
       line.field("revision", advance.revision());
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
       line.field("ttl_ms", grant.ttlMs());
+      kind(grant).ifPresent(kind -> line.field("kind", kind));
     }
     if (lease(command) != 0) {
       line.field("lease", lease(command));
@@ -161,6 +171,9 @@ record CommandFormat(boolean values) {
     }
     if (command instanceof StoreCommand.SkipLeaseIds) {
       return "SKIP LEASE IDS";
+    }
+    if (command instanceof StoreCommand.AllowLeaseKinds) {
+      return "ALLOW LEASE KINDS";
     }
     if (command instanceof StoreCommand.LeaseRevoke) {
       return "LEASE REVOKE";

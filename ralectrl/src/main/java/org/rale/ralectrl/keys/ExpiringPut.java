@@ -9,6 +9,7 @@ import org.rale.client.connection.ServerReply;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.LeaseKind;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
@@ -19,12 +20,12 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Writes a key on a lease of its own.
+ * Writes a key on a lease of its own, which ends with the key. Otherwise a script that refreshes or
+ * deletes a key with a long ttl would use up the cluster's leases.
  *
- * <p>A script that refreshes a key with a long ttl would use up the cluster's leases, which rale-pg
- * needs too. So the key's former lease is revoked if it came from this class. Another client's
- * lease must be left alone, and nothing but the ttl can tell the two apart: in milliseconds, that
- * of this class ends with the digit 1.
+ * <p>BESIDE-0.9: a cluster with a member of 0.9 has no such leases. There, the key's former lease
+ * is revoked if it came from this class. Another client's lease must be left alone, and nothing but
+ * the ttl can tell the two apart: in milliseconds, that of this class ends with the digit 1.
  *
  * @param deadline for all requests together
  */
@@ -33,21 +34,37 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
 
   /** Returns the reply to the PUT. */
   public ServerReply put(Bytes key, Bytes value, long ttlMs) throws Failure {
-    long former = leaseOf(key);
-    long lease = grant(ttlMs);
-    ServerReply reply;
+    long lease;
     try {
-      reply = ask(new Request.Change(new StoreCommand.Put(Origin.NONE, key, value, lease)));
+      lease = grant(ttlMs, LeaseKind.ENDS_WITH_KEYS);
     } catch (Failure e) {
-      if (e.code() != ErrorCode.UNKNOWN_OUTCOME) {
-        revokeIfAbandoned(lease);
+      if (e.code() == ErrorCode.BAD_REQUEST || e.code() == ErrorCode.NOT_SUPPORTED) {
+        return putOnMarkedLease(key, value, ttlMs);
       }
       throw e;
     }
+    return putOn(lease, key, value);
+  }
+
+  private ServerReply putOnMarkedLease(Bytes key, Bytes value, long ttlMs) throws Failure {
+    long former = leaseOf(key);
+    long marked = Math.min(ttlMs + Math.floorMod(MARK - ttlMs, 10), StoreLimits.MAX_LEASE_TTL_MS);
+    ServerReply reply = putOn(grant(marked, LeaseKind.ORDINARY), key, value);
     if (former != 0) {
       revokeIfAbandoned(former);
     }
     return reply;
+  }
+
+  private ServerReply putOn(long lease, Bytes key, Bytes value) throws Failure {
+    try {
+      return ask(new Request.Change(new StoreCommand.Put(Origin.NONE, key, value, lease)));
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.UNKNOWN_OUTCOME) {
+        revoke(lease);
+      }
+      throw e;
+    }
   }
 
   /** Returns 0 if the key has no lease, or if the user may only write it. */
@@ -66,10 +83,9 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
     }
   }
 
-  private long grant(long ttlMs) throws Failure {
-    long marked = Math.min(ttlMs + Math.floorMod(MARK - ttlMs, 10), StoreLimits.MAX_LEASE_TTL_MS);
+  private long grant(long ttlMs, LeaseKind kind) throws Failure {
     try {
-      return ask(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, marked)))
+      return ask(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, ttlMs, kind)))
           .as(Response.LeaseGranted.class)
           .lease();
     } catch (Failure e) {
@@ -90,8 +106,16 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
     try {
       Response.LeaseTime time = ask(new Request.LeaseTime(lease)).as(Response.LeaseTime.class);
       if (time.ttlMs() % 10 == MARK && time.keys().isEmpty()) {
-        ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
+        revoke(lease);
       }
+    } catch (Failure ignored) {
+      // The key has been written, and its former lease expires by itself.
+    }
+  }
+
+  private void revoke(long lease) {
+    try {
+      ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
     } catch (Failure ignored) {
       // The lease expires by itself, and the outcome of the PUT is the same.
     }

@@ -32,7 +32,7 @@ class ChecksTest {
   private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
   private static final String WELL =
       "state=ok term=2 leader_id=1 voters=3 live_bytes=900 memory_bytes=2000"
-          + " memory_limit_bytes=9000000"
+          + " memory_limit_bytes=9000000 leases=8000 leases_limit=10000"
           + " version=1.0 java_version=17.0.9 sync_ms=1.500 max_size_bytes=0"
           + " disk_free_bytes=9000000000 disk_reserve_bytes=400000000 enable_tls=true"
           + " has_secret=true require_auth=true allow_plain=false clients_plain=0"
@@ -126,6 +126,9 @@ class ChecksTest {
             + " (n3);",
         "sync_ms=250.000|warning: a sync takes 250.0 ms on n3",
         "max_size_bytes=1000|problem: the data has reached max_size on n3",
+        "watches=801 watches_limit=1000|warning: clients use nearly all watches of n3 (801 of"
+            + " 1000)",
+        "connections=9 connections_limit=9|problem: clients use all connections of n3 (9 of 9)",
         "disk_free_bytes=300000000|warning: the disk of n3 has 286 MB free",
         "disk_free_bytes=0|problem: the disk of n3 has 0 bytes free",
         "has_secret=false|warning: there is no shared secret on n3",

@@ -244,7 +244,11 @@ public record Authorizer(Access access) {
             watch(
                 node,
                 new Request.Watch(
-                    watch.prefix(), events.revision(), watch.previous(), watch.range()),
+                    watch.prefix(),
+                    events.revision(),
+                    watch.previous(),
+                    watch.range(),
+                    watch.reserved()),
                 end,
                 reply);
           } else {

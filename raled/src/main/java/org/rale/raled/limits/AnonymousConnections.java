@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * <p>When a port is full, the oldest unauthenticated connection of the host that has the most is
  * closed. When a host's unauthenticated connections use more than 10 % of a thread, those that send
  * over 2 KiB are closed. They also get only half of the request memory.
+ *
+ * <p>A connection above the limits gives way even if it needs no login, unless it has taken the
+ * reserve. Otherwise an application that keeps connecting could shut the agents out (S-29).
  */
 public final class AnonymousConnections {
   /**
@@ -34,6 +37,9 @@ public final class AnonymousConnections {
 
   private static final AttributeKey<Entry> ENTRY =
       AttributeKey.valueOf(AnonymousConnections.class, "entry");
+
+  private static final AttributeKey<Boolean> HAS_RESERVE =
+      AttributeKey.valueOf(AnonymousConnections.class, "hasReserve");
 
   /** The anonymous connections of one host that have the same kind of slot. */
   private record Group(ConnectionGate gate, Verdict slot, String host) {}
@@ -72,6 +78,16 @@ public final class AnonymousConnections {
     if (entry != null) {
       entry.all().remove(entry);
     }
+  }
+
+  /** Called when a connection above the limits has taken the reserve. */
+  public static void tookReserve(Channel connection) {
+    connection.attr(HAS_RESERVE).set(true);
+  }
+
+  private boolean givesWay(Entry entry) {
+    return loginRequired.test(entry.connection())
+        || (entry.group().slot() == Verdict.LATE && !entry.connection().hasAttr(HAS_RESERVE));
   }
 
   /** Whether this connection is anonymous. */
@@ -118,10 +134,7 @@ public final class AnonymousConnections {
     for (Map.Entry<Group, Set<Entry>> each : groups.entrySet()) {
       Group group = each.getKey();
       if (each.getValue().size() > largest.size() && helps.test(group.gate(), group.slot())) {
-        List<Entry> anonymous =
-            each.getValue().stream()
-                .filter(entry -> loginRequired.test(entry.connection()))
-                .toList();
+        List<Entry> anonymous = each.getValue().stream().filter(this::givesWay).toList();
         largest = anonymous.size() > largest.size() ? anonymous : largest;
       }
     }

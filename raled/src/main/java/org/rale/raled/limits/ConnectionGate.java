@@ -12,8 +12,8 @@ public final class ConnectionGate {
     /** Below the limits: the client is served. */
     SERVE,
     /**
-     * Above the limits, but it may be a node or an operator. Any other client is refused with an
-     * error.
+     * Above the limits, but it may be a node, an agent or an operator. Any other client is refused
+     * with an error.
      */
     LATE,
     /** Far above the limits: the connection is closed without an answer. */
@@ -26,6 +26,16 @@ public final class ConnectionGate {
   private final AtomicInteger served = new AtomicInteger();
   private final AtomicInteger late = new AtomicInteger();
 
+  /** The late connections that may stay. The other half remains for nodes and operators. */
+  private final Semaphore reserve;
+
+  /** The connections that are served, and how many there can be at present. */
+  public record Usage(int served, int limit) {
+    public double share() {
+      return limit == 0 ? 1 : (double) served / limit;
+    }
+  }
+
   /**
    * @param max the most served connections
    * @param maxLate the most connections beyond those that are served
@@ -35,6 +45,7 @@ public final class ConnectionGate {
     this.max = max;
     this.maxLate = maxLate;
     this.sharedSlots = sharedSlots;
+    this.reserve = new Semaphore(maxLate / 2);
   }
 
   /**
@@ -67,6 +78,22 @@ public final class ConnectionGate {
       case LATE -> late.decrementAndGet();
       case CLOSE -> {}
     }
+  }
+
+  /** Lets a late connection stay (S-29). Returns false if the reserve is used up. */
+  public boolean takeReserve() {
+    return reserve.tryAcquire();
+  }
+
+  /** Called when a connection that has taken the reserve has closed. */
+  public void giveReserve() {
+    reserve.release();
+  }
+
+  /** Returns the use of the nearer limit: its own, or the one that all sockets share. */
+  public Usage usage() {
+    int now = served.get();
+    return new Usage(now, Math.min(max, now + sharedSlots.availablePermits()));
   }
 
   /** Whether one more connection would be served. */

@@ -309,6 +309,16 @@ final class Acceptor {
     }
 
     @Override
+    public boolean takeReserve(ChannelHandlerContext ctx) {
+      if (!gate.takeReserve()) {
+        return false;
+      }
+      AnonymousConnections.tookReserve(ctx.channel());
+      ctx.channel().closeFuture().addListener(done -> gate.giveReserve());
+      return true;
+    }
+
+    @Override
     public void refuse(ChannelHandlerContext ctx, boolean json) {
       // Over the control socket, this refusal is always text (docs/store/PROTOCOL.md).
       boolean inJson = json && !isLocal();

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -254,6 +255,14 @@ public final class Network implements AutoCloseable {
   /** The number of open client connections, on all ports. */
   public int connections() {
     return acceptor.tcpGate.open() + acceptor.controlGate.open() + acceptor.httpGate.open();
+  }
+
+  /** Returns the use of the port that is nearest to its limit on connections. */
+  public ConnectionGate.Usage fullestPort() {
+    return Stream.of(acceptor.tcpGate, acceptor.controlGate, acceptor.httpGate)
+        .map(ConnectionGate::usage)
+        .max(Comparator.comparingDouble(ConnectionGate.Usage::share))
+        .orElseThrow();
   }
 
   public PlainClients plainClients() {

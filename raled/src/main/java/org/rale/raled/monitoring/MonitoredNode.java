@@ -30,6 +30,7 @@ public interface MonitoredNode extends RequestHandler {
   /**
    * The figures that the library does not know.
    *
+   * @param connectionsShare the part of its limit that the fullest port uses, from 0 to 1
    * @param plainClients the client connections over TCP without TLS, as STATUS counts them
    * @param unprotectedLinks the links that lack a configured layer, such as TLS
    * @param formerSecretLinks the links that rely on a secret other than the preferred one
@@ -43,6 +44,7 @@ public interface MonitoredNode extends RequestHandler {
       String name,
       String version,
       int clients,
+      double connectionsShare,
       int plainClients,
       int unprotectedLinks,
       int formerSecretLinks,

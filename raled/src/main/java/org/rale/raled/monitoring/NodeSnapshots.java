@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import org.rale.HeapBudget;
 import org.rale.NodeMetrics;
+import org.rale.dstore.StoreLimits;
 import org.rale.loop.Durations;
 import org.rale.raft.Member;
 import org.rale.raft.PeerStatus;
@@ -60,6 +62,7 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     data(figures.maxSizeBytes(), metrics);
     requests(metrics.requests());
     gauge("rale_clients", "Open client connections.", figures.clients());
+    limits(replica, figures.connectionsShare());
     gauge(
         "rale_clients_plain",
         "Those over TCP without TLS; with allow_plain, at least 1 for a minute after one was"
@@ -169,6 +172,18 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     gauge("rale_file_bytes", "How much of cluster.db is in use.", metrics.fileBytes());
     gauge("rale_leases", "The leases in the table.", replica.leases());
     gauge("rale_watches", "Requests that wait for a change of a key.", replica.watches());
+  }
+
+  private void limits(ReplicaMetrics replica, double connections) {
+    double leases = (double) replica.unreservedLeases() / StoreLimits.MAX_LEASES;
+    double watches = (double) replica.watches() / HeapBudget.ofProcess().waitingRequests();
+    gauges(
+        "rale_limit_usage_ratio",
+        "The part of a limit that clients use, from 0 to 1.",
+        List.of(
+            point(connections, Labels.of("limit", "connections")),
+            point(leases, Labels.of("limit", "leases")),
+            point(Math.min(1, watches), Labels.of("limit", "watches"))));
   }
 
   private void requests(NodeMetrics.Requests requests) {

@@ -70,6 +70,8 @@ public final class ClientSession {
   /** Whether a callback is running whose reply has been admitted to the memory. */
   private boolean deliveringReply;
 
+  private boolean usesReserve;
+
   ClientSession(
       SessionFactory shared,
       Channel channel,
@@ -173,7 +175,23 @@ public final class ClientSession {
           .cluster()
           .removes(remove.id(), remove.incarnation(), client.getAddress());
     }
-    new NodeRequest(this, caller, withAddress(request), timeoutMs, reply).submit();
+    Request completed = withAddress(usesReserve ? withReserve(request) : request);
+    new NodeRequest(this, caller, completed, timeoutMs, reply).submit();
+  }
+
+  /** Lets the later requests use the leases, space and watches that are kept for rale-pg (S-29). */
+  public void useReserve() {
+    usesReserve = true;
+  }
+
+  private static Request withReserve(Request request) {
+    if (request instanceof Request.Change change) {
+      return new Request.Change(change.command(), /* reserved= */ true);
+    }
+    return request instanceof Request.Watch watch
+        ? new Request.Watch(
+            watch.prefix(), watch.from(), watch.previous(), watch.range(), /* reserved= */ true)
+        : request;
   }
 
   private Request withAddress(Request request) {

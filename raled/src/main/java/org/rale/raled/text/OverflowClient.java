@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.ParsedLine;
 import org.rale.raled.io.FatalErrors;
@@ -16,8 +17,9 @@ import org.rale.request.Request;
  * Handles a client that connects when all connection slots are taken.
  *
  * <p>An operator must get through even then. So if the client sends exactly one line, and that is
- * STATUS or STOP, it is served. Its login, if it needs one, must be in that line. Any other client
- * is refused, including one that sends nothing.
+ * STATUS or STOP, it is served. Its login, if it needs one, must be in that line. An agent must get
+ * through too (S-29): a client whose first line is RESERVE stays, if the reserve has a slot. Any
+ * other client is refused, including one that sends nothing.
  */
 public final class OverflowClient extends ChannelInboundHandlerAdapter {
   /** An operator's tool sends its request at once. */
@@ -29,6 +31,9 @@ public final class OverflowClient extends ChannelInboundHandlerAdapter {
   /** Serves or refuses the client. The handler that is added to the pipeline receives the line. */
   public interface Decision {
     void serve(ChannelHandlerContext ctx);
+
+    /** Takes one of the slots that are kept for rale-pg. Returns false if none is free. */
+    boolean takeReserve(ChannelHandlerContext ctx);
 
     /**
      * @param json whether the first byte begins a JSON request
@@ -72,7 +77,14 @@ public final class OverflowClient extends ChannelInboundHandlerAdapter {
       return;
     }
     decided = true;
-    if (end >= 0 && end <= MAX_LINE_BYTES && isOperatorRequest(end)) {
+    ParsedLine first =
+        end >= 0 && end <= MAX_LINE_BYTES
+            ? TextConnection.withoutLogin(parser.parse(ByteBufUtil.getBytes(received, 0, end)))
+            : null;
+    if (first instanceof ParsedLine.Reserve && decision.takeReserve(ctx)) {
+      decision.serve(ctx);
+      ctx.fireChannelRead(received.copy());
+    } else if (isOperatorRequest(first, end)) {
       decision.serve(ctx);
       ctx.fireChannelRead(received.copy(0, end + 1));
       TextConnection.finish(ctx.channel());
@@ -82,15 +94,13 @@ public final class OverflowClient extends ChannelInboundHandlerAdapter {
     ctx.pipeline().remove(this);
   }
 
-  private boolean isOperatorRequest(int end) {
+  private boolean isOperatorRequest(@Nullable ParsedLine first, int end) {
     if (end + 1 < received.writerIndex()) {
       // There may be a change after the STATUS. If it got no reply, the client would have to assume
       // that it may have been made.
       return false;
     }
-    byte[] line = ByteBufUtil.getBytes(received, 0, end);
-    return TextConnection.withoutLogin(parser.parse(line, 0, end))
-            instanceof ParsedLine.Parsed parsed
+    return first instanceof ParsedLine.Parsed parsed
         && (parsed.request() instanceof Request.Status || parsed.request() instanceof Request.Stop);
   }
 

@@ -242,6 +242,9 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
           reply -> entry.answer(ReplyRenderer.render(line.form(), reply)));
     } else if (line instanceof ParsedLine.Answered answered) {
       entry.answer(ReplyRenderer.render(answered));
+    } else if (line instanceof ParsedLine.Reserve reserve) {
+      session.useReserve();
+      entry.answer(ReplyRenderer.render(reserve.ok()));
     } else {
       entry.answer(ReplyRenderer.render((ParsedLine.Rejected) line));
     }

@@ -76,10 +76,12 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void noConnectionIsEvictedWithoutRequireAuth() {
+  void S_29_withoutRequireAuthOnlyLateConnectionsWithoutTheReserveAreEvicted() {
     loginRequired = false;
     List<Channel> clients = serve(1, 1, 1);
-    connect(gate, 1, Verdict.LATE);
+    Channel late = connect(gate, 1, Verdict.LATE);
+    AnonymousConnections.tookReserve(connect(gate, 1, Verdict.LATE));
+    assertThat(late.isOpen()).isFalse();
     assertThat(strangers.enter(gate)).isEqualTo(Verdict.CLOSE);
     assertThat(clients).allMatch(Channel::isOpen).noneMatch(AnonymousConnections::include);
   }

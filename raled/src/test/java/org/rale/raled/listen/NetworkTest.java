@@ -3,6 +3,7 @@ package org.rale.raled.listen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -21,9 +22,11 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -64,9 +67,17 @@ final class NetworkTest {
   private final BlockingQueue<Consumer<Response>> held = new LinkedBlockingQueue<>();
   private final List<AutoCloseable> open = new ArrayList<>();
 
+  /** For each change and watch, whether it may use the reserve. */
+  private final List<Boolean> reserved = new CopyOnWriteArrayList<>();
+
   /** PING at once, GET with the key, STOP likewise; KEYS waits for the test. */
   private final RequestHandler node =
       (request, timeoutMs, reply) -> {
+        if (request instanceof Request.Change change) {
+          reserved.add(change.reserved());
+        } else if (request instanceof Request.Watch watch) {
+          reserved.add(watch.reserved());
+        }
         if (request instanceof Request.Get get) {
           reply.accept(new Response.Value(get.key(), 1, 1, 1));
         } else if (request instanceof Request.Keys) {
@@ -289,6 +300,47 @@ final class NetworkTest {
     client.say("PUT a " + "x".repeat(Limits.MAX_LINE_BYTES + 1_000_000) + "\n");
     assertThat(client.hear()).startsWith("ERROR: the line has more than 2097152 bytes");
     assertThat(client.hear()).isNull();
+  }
+
+  @Test
+  void S_29_boundedReserveServesAgentsWhenClientsHaveAllConnections() throws Exception {
+    Network network = network(false);
+    for (int i = 0; i < MAX_CONNECTIONS; i++) {
+      assertThat(new Client(network).say("PING\n").hear()).isEqualTo("OK: PONG");
+    }
+    assertThat(network.fullestPort().share()).isEqualTo(1);
+    List<Client> agents = new ArrayList<>();
+    Client agent = new Client(network).say("RESERVE\nGET a\n");
+    while (agent.hear().equals("OK")) {
+      assertThat(agent.hear()).isEqualTo("OK: a");
+      agents.add(agent);
+      assertThat(agents).hasSizeLessThanOrEqualTo(64);
+      agent = new Client(network).say("RESERVE\nGET a\n");
+    }
+    // More silent clients than the slots above the limit hold.
+    for (int i = 0; i < 150; i++) {
+      new Client(network);
+    }
+    assertThat(new Client(network).say("STATUS\n").hear()).startsWith("OK");
+    assertThat(agents.getFirst().say("GET b\n").hear()).isEqualTo("OK: b");
+    agents.getFirst().close();
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(30),
+        () -> {
+          while (!new Client(network).say("RESERVE\n").hear().equals("OK")) {
+            Thread.onSpinWait();
+          }
+        });
+  }
+
+  @Test
+  void S_29_onlyRequestsAfterReserveMayUseIt() throws Exception {
+    Client client = new Client(network(false));
+    client.say("PUT k v\nWATCH k\nRESERVE\nPUT k v\nWATCH k\n");
+    for (int i = 0; i < 5; i++) {
+      client.hear();
+    }
+    assertThat(reserved).containsExactly(false, false, true, true);
   }
 
   @Test

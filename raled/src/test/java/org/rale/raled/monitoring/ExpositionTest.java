@@ -116,6 +116,8 @@ class ExpositionTest {
             "rale_sync_duration_seconds_bucket{le=\"1.0E-4\"} 0",
             "rale_sync_duration_seconds_bucket{le=\"2.5E-4\"} 1",
             "rale_sync_duration_seconds_sum 2.0E-4",
+            "rale_limit_usage_ratio{limit=\"connections\"} 0.25",
+            "rale_limit_usage_ratio{limit=\"leases\"} 5.0E-4",
             "rale_data_memory_bytes 1200.0",
             "rale_data_memory_limit_bytes 9000.0",
             "rale_max_size_bytes 1000.0");

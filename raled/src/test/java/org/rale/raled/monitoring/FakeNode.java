@@ -83,7 +83,7 @@ final class FakeNode implements MonitoredNode {
     Map<ErrorCode, Long> errors = new EnumMap<>(ErrorCode.class);
     errors.put(ErrorCode.NO_LEADER, 2L);
     return new NodeMetrics(
-        new ReplicaMetrics(1, "ok", raft, 2, 5, 600, 7, 8, 1_200, 9_000, replicaWarns),
+        new ReplicaMetrics(1, "ok", raft, 2, 5, 600, 7, 5, 8, 1_200, 9_000, replicaWarns),
         4,
         9_000,
         durations.histogram(),
@@ -102,6 +102,7 @@ final class FakeNode implements MonitoredNode {
         "node1",
         "1.2.3",
         12,
+        0.25,
         3,
         1,
         0,

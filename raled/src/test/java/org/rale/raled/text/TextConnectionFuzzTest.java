@@ -96,6 +96,8 @@ final class TextConnectionFuzzTest {
       reply = ReplyRenderer.render(rejected);
     } else if (line instanceof ParsedLine.Answered answered) {
       reply = ReplyRenderer.render(answered);
+    } else if (line instanceof ParsedLine.Reserve reserve) {
+      reply = ReplyRenderer.render(reserve.ok());
     } else if (((ParsedLine.Parsed) line).request() instanceof Request.Stop) {
       TestClient client = new TestClient();
       boolean json = line.form() instanceof org.rale.protocol.Form.Json;

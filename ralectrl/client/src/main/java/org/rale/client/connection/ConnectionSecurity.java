@@ -50,6 +50,11 @@ public interface ConnectionSecurity {
     return List.of();
   }
 
+  /** Returns whether the connections may use what raled keeps for rale-pg. */
+  default boolean usesReserve() {
+    return false;
+  }
+
   /**
    * Called when a server refuses the login. The connection continues unauthenticated: a server that
    * requires a login will refuse the requests too.

@@ -1,6 +1,7 @@
 package org.rale.client.connection;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -25,8 +26,21 @@ final class Protocol {
   private static final int MAX_MARGIN_MS = 500;
   private static final int MAX_TIMEOUT_MS = 3_600_000;
   private static final int MAX_SHOWN_BYTES = 40;
+  private static final String RESERVE_ID = "\"id\":\"reserve\"";
 
   private Protocol() {}
+
+  /** Returns the requests behind a line that claims the reserve. */
+  static byte[] withReserve(byte[] requests) {
+    byte[] claim =
+        ("{\"command\":\"RESERVE\"," + RESERVE_ID + "}\n").getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.allocate(claim.length + requests.length).put(claim).put(requests).array();
+  }
+
+  /** Returns whether the line answers that claim. BESIDE-0.9: the answer may be a refusal. */
+  static boolean answersReserve(byte[] line) {
+    return new String(line, StandardCharsets.UTF_8).contains(RESERVE_ID);
+  }
 
   /**
    * Returns the request as one line, with its line end.

@@ -42,6 +42,9 @@ public final class ServerConnection implements Closeable {
   /** The channel for requests and replies: the socket itself, or TLS over it. */
   private ByteChannel data;
 
+  /** Whether the next exchange begins with RESERVE, which then costs no round trip of its own. */
+  private boolean claimsReserve;
+
   private ServerConnection(SocketChannel channel, Selector selector, SelectionKey key) {
     this.channel = channel;
     this.selector = selector;
@@ -69,7 +72,9 @@ public final class ServerConnection implements Closeable {
       ServerAddress server, ConnectionSecurity access, Deadline reach, Deadline deadline)
       throws IOException, Failure {
     if (server instanceof ServerAddress.Unix unix) {
-      return connect(UnixDomainSocketAddress.of(unix.path()), deadline);
+      ServerConnection connection = connect(UnixDomainSocketAddress.of(unix.path()), deadline);
+      connection.claimsReserve = access.usesReserve();
+      return connection;
     }
     ServerAddress.Tcp tcp = (ServerAddress.Tcp) server;
     TlsContext tls = access.tls();
@@ -100,6 +105,7 @@ public final class ServerConnection implements Closeable {
       Deadline deadline)
       throws IOException, Failure {
     ServerConnection connection = connect(new InetSocketAddress(address, server.port()), reach);
+    connection.claimsReserve = access.usesReserve();
     try {
       if (tls != null) {
         connection.encrypt(tls, server, deadline);
@@ -267,14 +273,22 @@ public final class ServerConnection implements Closeable {
    * @param replies how many lines to wait for
    */
   Exchange exchange(byte[] request, int replies, Deadline deadline) {
-    ByteBuffer output = ByteBuffer.wrap(request);
+    boolean claims = claimsReserve;
+    claimsReserve = false;
+    ByteBuffer output = ByteBuffer.wrap(claims ? Protocol.withReserve(request) : request);
     ReplyLines buffer = new ReplyLines();
+    List<byte[]> lines = List.of();
     IOException error = null;
-    while (error == null && buffer.lines().size() < replies) {
+    while (error == null && lines.size() < replies) {
       error = step(output, buffer, deadline);
+      lines = buffer.lines();
+      // A server that refuses the whole connection sends a single line, without the claim's id.
+      if (claims && !lines.isEmpty() && Protocol.answersReserve(lines.getFirst())) {
+        lines = lines.subList(1, lines.size());
+      }
     }
-    int count = Math.min(replies, buffer.lines().size());
-    return new Exchange(output.position() > 0, buffer.lines().subList(0, count), error);
+    int count = Math.min(replies, lines.size());
+    return new Exchange(output.position() > 0, lines.subList(0, count), error);
   }
 
   /** Sends a short request whose reply the caller takes with {@link #receive}. */

@@ -16,6 +16,7 @@ import org.rale.client.connection.HostLookup;
 import org.rale.client.connection.ServerAddress;
 import org.rale.client.connection.ServerConnection;
 import org.rale.client.connection.SingleServerClient;
+import org.rale.client.connection.WithReserve;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.RenewableTls;
 import org.rale.client.tls.TlsContext;
@@ -96,7 +97,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     } catch (BadValueException e) {
       throw new IllegalArgumentException("invalid endpoint " + name, e);
     }
-    client = new SingleServerClient(address, this, TIMEOUT);
+    client = new SingleServerClient(address, new WithReserve(this), TIMEOUT);
   }
 
   /** Returns the same endpoint with a connection of its own. Any thread may call this. */
