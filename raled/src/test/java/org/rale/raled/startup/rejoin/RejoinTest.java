@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +29,7 @@ import org.rale.raft.HardState;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Payload;
+import org.rale.raled.auth.Access;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
@@ -383,6 +385,100 @@ class RejoinTest {
         rejoin(leader.server()),
         ExitCode.FAILED,
         "this request needs a login; log in first) --rejoin needs the shared_secret");
+  }
+
+  private static AbstractStringAssert<?> assertRefusalOf(Rejoin rejoin) {
+    return assertThatThrownBy(rejoin::prepare).isInstanceOf(StartException.class).message();
+  }
+
+  private static final Optional<Failed> UNTRUSTED =
+      Optional.of(
+          Failed.of(
+              ErrorCode.FORBIDDEN,
+              Access.NOT_LOGGED_IN.message() + ", because it is a stranger",
+              "set trusted_networks"));
+
+  @Test
+  void onlyAClusterWithoutALeaderGetsTheHintOfALostMajority() throws Exception {
+    makeMember();
+    damage();
+    leader.noStatus = UNTRUSTED;
+    assertRefusalOf(rejoin())
+        .endsWith("Change trusted_networks there as the refusal says, and repeat the command")
+        .doesNotContain("force", "majority", "omit");
+    try (FakeMember other = new FakeMember(2)) {
+      other.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader"));
+      assertRefusalOf(rejoin(other.server(), leader.server())).doesNotContain("majority");
+    }
+
+    leader.noStatus = Optional.empty();
+    leader.member(3, 77, "follower", true, false);
+    assertRefusalOf(rejoin())
+        .contains("keep that member")
+        .doesNotContain("force", "majority", "omit");
+
+    leader.close();
+    assertRefusalOf(rejoin())
+        .contains("can be reached")
+        .doesNotContain("force", "majority", "omit");
+  }
+
+  @Test
+  void S_22_plainStartIsAdvisedOnlyIfNothingShowsAnEarlierCluster() throws Exception {
+    MemberAddress server = leader.server();
+    RaleConfig listed =
+        config(
+            new Founder(1, "n1", server.host(), 1, server.port()),
+            new Founder(3, "n3", "127.0.0.1", 3, 4));
+    leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader"));
+    assertRefusalOf(new Rejoin(listed, List.of(), SHORT, OPEN)).doesNotContain("omit");
+
+    leader.close();
+    assertRefusalOf(new Rejoin(listed, List.of(), SHORT, OPEN)).endsWith("omit --rejoin");
+    assertRefusalOf(rejoin(server)).doesNotContain("omit");
+
+    Files.writeString(note(), "00000000000000c1\n" + server + "\n");
+    assertRefusalOf(rejoin()).contains("can be reached").doesNotContain("omit");
+    Files.delete(note());
+
+    Files.write(file(), new byte[0]);
+    assertRefusalOf(new Rejoin(listed, List.of(), SHORT, OPEN)).doesNotContain("omit");
+  }
+
+  @Test
+  void S_06_onlineMemberWithThisNodesIdIsNotOfferedForRemoval() {
+    leader.members.put(3, new NodeInfo(3, "other", "127.0.0.1", 5, 6, "follower", true, 77, false));
+    assertRefusalOf(rejoin(leader.server())).contains("unused node_id").doesNotContain("REMOVE");
+  }
+
+  @Test
+  void serverOfAnotherClusterGetsTheHintToReplaceOnlyIfTheOwnClusterDoesNotWork() throws Exception {
+    makeMember();
+    try (FakeMember foreign = new FakeMember(2)) {
+      foreign.clusterId = 0xc2;
+      assertRefusalOf(rejoin(foreign.server())).endsWith("use --server " + leader.server());
+      leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader"));
+      assertRefusalOf(rejoin(foreign.server())).endsWith("add --replace");
+    }
+  }
+
+  @Test
+  void formerMemberReturnsThroughAFollowerIfOnlyThatTrustsItsAddress() throws Exception {
+    leader.noStatus = UNTRUSTED;
+    try (FakeMember follower = new FakeMember(2)) {
+      follower.follows(leader);
+      follower.member(3, 77, "unknown", false, false);
+      refused(rejoin(follower.server()), ExitCode.FAILED, "trusted_networks");
+      follower.members.remove(3);
+
+      follower.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "its list may be stale"));
+      refused(rejoin(follower.server()), ExitCode.FAILED, "may be stale");
+      assertThat(follower.asked(Request.Remove.class)).isEmpty();
+
+      follower.noRead = Optional.empty();
+      assertThat(rejoin(follower.server()).prepare()).isTrue();
+      assertThat(follower.asked(Request.Remove.class)).hasSize(1);
+    }
   }
 
   @Test
