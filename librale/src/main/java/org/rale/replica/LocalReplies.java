@@ -9,6 +9,8 @@ import org.rale.replica.node.CutOff;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.MissingVoters;
 import org.rale.replica.node.NodeContext;
+import org.rale.replica.node.WatchFailures;
+import org.rale.replica.requests.FreshnessProbe;
 import org.rale.replica.requests.KeyWatches;
 import org.rale.replica.requests.LeaderWatches;
 import org.rale.replica.requests.Operation;
@@ -31,6 +33,7 @@ final class LocalReplies {
   private final PendingReads reads;
   private final LeaderWatches watches;
   private final KeyWatches keyWatches;
+  private final FreshnessProbe probe;
   private final CutOff cutOff;
 
   LocalReplies(
@@ -41,6 +44,7 @@ final class LocalReplies {
       PendingReads reads,
       LeaderWatches watches,
       KeyWatches keyWatches,
+      FreshnessProbe probe,
       CutOff cutOff) {
     this.context = context;
     this.bootstrap = bootstrap;
@@ -49,6 +53,7 @@ final class LocalReplies {
     this.reads = reads;
     this.watches = watches;
     this.keyWatches = keyWatches;
+    this.probe = probe;
     this.cutOff = cutOff;
   }
 
@@ -114,15 +119,46 @@ final class LocalReplies {
   }
 
   /**
+   * Returns whether the request could take this node's silence for "no change". A node that hears a
+   * leader knows who leads, even if it can't apply changes.
+   */
+  boolean needsFreshness(Request request) {
+    return request instanceof Request.WatchLeader
+        ? context.raft().leaderId() < 0
+        : request.awaitsNews();
+  }
+
+  /** Returns why this node learns of no changes, and where to go; null if watches may stay. */
+  @Nullable Failed watchRefusal() {
+    Failed elsewhere = cutOff.refusal();
+    return elsewhere == null ? probe.refusal() : elsewhere;
+  }
+
+  /** Returns whether the reply to a watch whose time has run out is put off for a moment. */
+  boolean awaitsProbe(Operation operation) {
+    return operation.phase() == Operation.Phase.WATCHING
+        && needsFreshness(operation.request())
+        && probe.isAboutToTell();
+  }
+
+  /**
    * The reply to a request whose time has run out. It gives the reason as far as this node knows
    * it.
    */
   Response timedOut(Operation operation) {
+    Failed refusal = needsFreshness(operation.request()) ? watchRefusal() : null;
+    if (refusal != null && !context.raft().isRemoved()) {
+      return refusal;
+    }
     if (operation.request() instanceof Request.WatchLeader) {
       return watches.knowledge();
     }
     if (operation.phase() == Operation.Phase.WATCHING) {
-      return keyWatches.timedOut(operation);
+      return probe.isFresh()
+          ? keyWatches.timedOut(operation)
+          : WatchFailures.notKnownFresh(
+              context.nodeId(),
+              operation.request() instanceof Request.Watch ? operation.index() : 0);
     }
     if (operation.mayHaveHappened()) {
       return Failures.notConfirmed(MissingVoters.missing(context));

@@ -10,6 +10,7 @@ import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.membership.MembershipGossip;
 import org.rale.replica.node.Disputes;
 import org.rale.replica.node.NodeContext;
+import org.rale.replica.requests.FreshnessProbe;
 import org.rale.replica.snapshot.Snapshots;
 import org.rale.wire.PeerMessage;
 
@@ -58,6 +59,8 @@ final class RaftEffects {
     } else if (effect instanceof Effect.Refused refused) {
       if (refused.token() == Disputes.READ_TOKEN) {
         context.disputes.readRefused();
+      } else if (refused.token() == FreshnessProbe.TOKEN) {
+        requests.probe.refused();
       } else if (refused.token() == NodeContext.LEAVE_TOKEN) {
         shutdown.refused(refused.refusal());
       } else if (refused.token() < NodeContext.LEAVE_TOKEN) {
@@ -68,6 +71,8 @@ final class RaftEffects {
     } else if (effect instanceof Effect.ReadReady ready) {
       if (ready.token() == Disputes.READ_TOKEN) {
         context.disputes.readConfirmed(ready.index());
+      } else if (ready.token() == FreshnessProbe.TOKEN) {
+        requests.probe.confirmed(ready.index());
       } else {
         requests.reads.confirmed(ready);
       }

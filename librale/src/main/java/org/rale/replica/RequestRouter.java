@@ -14,6 +14,7 @@ import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.requests.ConnectionQueue;
 import org.rale.replica.requests.FairScheduler;
+import org.rale.replica.requests.FreshnessProbe;
 import org.rale.replica.requests.KeyWatches;
 import org.rale.replica.requests.LeaderWatches;
 import org.rale.replica.requests.Lessor;
@@ -70,6 +71,7 @@ public final class RequestRouter {
    */
   final PendingReads reads;
 
+  final FreshnessProbe probe;
   final Proposals proposals;
   final RequestForwarder forwarder;
 
@@ -93,6 +95,7 @@ public final class RequestRouter {
     this.moves = moves;
     this.bootstrap = bootstrap;
     this.cutOff = cutOff;
+    this.probe = new FreshnessProbe(context);
     this.keyWatches = new KeyWatches(context, operations);
     this.reads = new PendingReads(context, operations, lessor, keyWatches);
     this.proposals = new Proposals(context, operations, lessor, reads);
@@ -101,7 +104,7 @@ public final class RequestRouter {
     this.forwarder = new RequestForwarder(context, operations);
     this.local =
         new LocalReplies(
-            context, bootstrap, coordinator, reports, reads, watches, keyWatches, cutOff);
+            context, bootstrap, coordinator, reports, reads, watches, keyWatches, probe, cutOff);
   }
 
   /**
@@ -127,6 +130,9 @@ public final class RequestRouter {
             + context.config.ticks(waitMs(request, timeoutMs))
             + bootstrap.delayOf(request);
     Operation operation = operations.open(requester, connection, request, deadline);
+    if (local.needsFreshness(request)) {
+      probe.want();
+    }
     if (request instanceof Request.WatchLeader) {
       watches.add(operation);
       return;
@@ -378,20 +384,22 @@ public final class RequestRouter {
 
   /** How many of the next ticks neither end a request nor try one again. */
   long idleTicks() {
-    return forwarder.isWaiting() || reads.sendsBackup() ? 0 : operations.idleTicks();
+    return forwarder.isWaiting() || reads.sendsBackup()
+        ? 0
+        : Math.min(operations.idleTicks(), probe.idleTicks(keyWatches.size() > 0));
   }
 
   void tick() {
+    probe.tick(keyWatches.size() > 0);
     for (Operation operation : operations.expired(context.now())) {
-      if (!coordinator.expire(operation)) {
+      if (!local.awaitsProbe(operation) && !coordinator.expire(operation)) {
         end(operation, local.timedOut(operation));
       }
     }
     reads.tick();
     forwarder.advance();
-    Response elsewhere = cutOff.refusal();
+    Response elsewhere = keyWatches.size() > 0 ? local.watchRefusal() : null;
     if (elsewhere != null) {
-      // This node doesn't learn of changes any more, but others do: their clients should go there.
       keyWatches.waiting().forEach(operation -> end(operation, elsewhere));
     }
     retry(context.now());

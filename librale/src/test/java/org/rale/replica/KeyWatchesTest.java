@@ -78,6 +78,18 @@ final class KeyWatchesTest {
     node.hear(2, new Message.ReadIndexResponse(2, asked.get(asked.size() - 1).id(), index));
   }
 
+  /** Lets time pass in which the leader is heard, and confirms that nothing is new. */
+  private void idle(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      node.sent.clear();
+      node.hear(2, new Message.Heartbeat(2, last, 0, 1));
+      node.ticks(1);
+      if (!node.messages(2, Message.ReadIndexRequest.class).isEmpty()) {
+        readIndex(last);
+      }
+    }
+  }
+
   private static Response.Events events(long revision, KeyChange... changes) {
     return new Response.Events(List.of(changes), revision);
   }
@@ -122,8 +134,7 @@ final class KeyWatchesTest {
   void timedOutWatchReturnsCurrentRevisionWithoutEvents() {
     long token = watch("a", 10);
     apply(put("b", "1"), put("b", "2"));
-    node.hear(2, new Message.Heartbeat(2, last, 0, 1));
-    node.ticks(ManualReplica.PATIENCE);
+    idle(ManualReplica.PATIENCE);
     assertThat(node.answer(token)).isEqualTo(events(12));
     apply(put("a", "1"));
     assertThat(node.answers).as("once").hasSize(1);
@@ -132,9 +143,9 @@ final class KeyWatchesTest {
   @Test
   void S_16_watchWithLongerTimeoutReturnsNoEventsAfterOneMinute() {
     node.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 3_600_000));
-    node.ticks(KeyWatches.LONGEST_MS / 10 - 1);
+    idle(KeyWatches.LONGEST_MS / 10 - 1);
     assertThat(node.answer(7)).isNull();
-    node.ticks(1);
+    idle(1);
     assertThat(node.answer(7)).isEqualTo(events(10));
   }
 
@@ -208,11 +219,60 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void watchFromKnownRevisionNeedsNoLeader() {
+  void S_12_nodeThatHasNeverHeardALeaderDoesNotSayThatNothingHasChanged() {
     ManualReplica alone = ManualReplica.inCluster();
     long token = alone.submit(new Request.Watch(bytes("a"), 10));
     alone.ticks(ManualReplica.PATIENCE);
-    assertThat(alone.answer(token)).isEqualTo(events(10));
+    Failed failed = (Failed) alone.answer(token);
+    assertThat(failed.code()).isEqualTo(ErrorCode.TIMEOUT);
+    assertThat(failed.revision()).isEqualTo(10);
+  }
+
+  @Test
+  void knownChangesNeedNoLeader() {
+    apply(put("a", "1"));
+    node.ticks(ManualReplica.PATIENCE);
+    assertThat(node.replica().raftStatus().leaderId()).isEqualTo(-1);
+    assertThat(node.answer(watch("a", 10))).isEqualTo(events(11, stored("a", "1", 11)));
+  }
+
+  @Test
+  void shortWatchWaitsForTheFirstProbeButOnlyHalfASecond() {
+    node.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 1));
+    for (int i = 0; i < 50; i++) {
+      node.hear(2, new Message.Heartbeat(2, last, 0, 1));
+      node.ticks(1);
+    }
+    assertThat(node.answer(7)).isNull();
+    node.ticks(1);
+    assertThat(failure(7)).isEqualTo(ErrorCode.TIMEOUT);
+  }
+
+  @Test
+  void allWatchesShareOneProbeASecondAndNoWatchNeedsNone() {
+    assertThat(probes(300)).isZero();
+    for (int i = 0; i < 20; i++) {
+      node.turn(new ReplicaInput.Submit(100 + i, new Request.Watch(bytes("a"), 10), 2_500));
+    }
+    assertThat(probes(1_000)).isEqualTo(3);
+  }
+
+  private int probes(int ticks) {
+    int probes = 0;
+    for (int i = 0; i < ticks; i++) {
+      idle(1);
+      probes += node.messages(2, Message.ReadIndexRequest.class).size();
+    }
+    return probes;
+  }
+
+  @Test
+  void S_12_nodeThatHasLostEntriesDoesNotVouchForItsTable() {
+    node.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 60_000));
+    last = 20;
+    assertThat(probes(300)).isZero();
+    assertThat(((Failed) node.answer(7)).message()).contains("has lost writes");
+    assertThat(((Failed) node.answer(7)).servers()).hasSize(2);
   }
 
   @Test
@@ -428,7 +488,7 @@ final class KeyWatchesTest {
   void waitForMissingKeyTimesOut() {
     long token = await("a", 0);
     readIndex(10);
-    node.ticks(ManualReplica.PATIENCE);
+    idle(ManualReplica.PATIENCE);
     assertThat(failure(token)).isEqualTo(ErrorCode.TIMEOUT);
     assertThat(((Failed) node.answer(token)).message()).isEqualTo("there is no key a yet");
   }

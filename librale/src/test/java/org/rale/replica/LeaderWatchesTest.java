@@ -114,12 +114,16 @@ final class LeaderWatchesTest {
 
   @Test
   void S_16_watchWithLongerTimeoutReturnsUnchangedStateAfterOneMinute() {
-    ManualReplica node = ManualReplica.inCluster();
-    node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(-1, 1), 3_600_000));
-    node.ticks(LONGEST_TICKS - 1);
+    ManualReplica node = ManualReplica.inCluster().following();
+    node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(2, 2), 3_600_000));
+    for (int i = 1; i < LONGEST_TICKS; i++) {
+      heartbeat(node, 2);
+      node.ticks(1);
+    }
     assertThat(node.answer(7)).isNull();
     node.ticks(1);
-    assertThat(node.answer(7)).isEqualTo(none(1));
+    assertThat(node.answer(7)).isEqualTo(leader(2, 2));
+    assertThat(node.messages(2, Message.ReadIndexRequest.class)).isEmpty();
   }
 
   @Test

@@ -1,6 +1,8 @@
 package org.rale.replica;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.MovesFile;
 import org.rale.clusterdb.Recovered;
@@ -24,6 +27,7 @@ import org.rale.raft.RaftSettings;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.SnapshotMeta;
 import org.rale.request.PathInfo;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
@@ -54,6 +58,10 @@ final class ReplicaCluster {
     private final ArrayDeque<ReplicaInput> inbox = new ArrayDeque<>();
     private final ArrayDeque<Runnable> outgoing = new ArrayDeque<>();
     private final Map<Integer, Boolean> linked = new LinkedHashMap<>();
+    private final List<DiskTask> stalled = new ArrayList<>();
+    private final Map<Long, Response> replies = new HashMap<>();
+    private long tokens;
+    private boolean diskStalls;
     private int pieces;
 
     private Node(Identity identity, Recovered recovered) {
@@ -95,6 +103,27 @@ final class ReplicaCluster {
       inbox.add(input);
     }
 
+    /** Returns the token of the request. */
+    long submit(Request request, int timeoutMs) {
+      give(new ReplicaInput.Submit(++tokens, request, timeoutMs));
+      return tokens;
+    }
+
+    @Nullable Response answer(long token) {
+      return replies.get(token);
+    }
+
+    /** From now on, the disk completes nothing. */
+    void stallDisk() {
+      diskStalls = true;
+    }
+
+    void resumeDisk() {
+      diskStalls = false;
+      stalled.forEach(this::disk);
+      stalled.clear();
+    }
+
     private boolean admits(Node other) {
       return Admission.judge(replica.view(), other.identity).isEmpty();
     }
@@ -115,11 +144,17 @@ final class ReplicaCluster {
 
     @Override
     public void disk(DiskTask task) {
-      outgoing.add(() -> inbox.add(new ReplicaInput.DiskDone(task.sequence())));
+      if (diskStalls) {
+        stalled.add(task);
+      } else {
+        outgoing.add(() -> inbox.add(new ReplicaInput.DiskDone(task.sequence())));
+      }
     }
 
     @Override
-    public void reply(long token, Response response) {}
+    public void reply(long token, Response response) {
+      replies.put(token, response);
+    }
 
     @Override
     public void publish(ClusterView view) {}

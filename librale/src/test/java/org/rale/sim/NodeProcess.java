@@ -40,6 +40,7 @@ final class NodeProcess implements NodeOutbox {
   private final Dice dice;
   private final Ticker ticker;
   private final IdleTicks idleTicks;
+  private final HonestSilence silence;
   private final SimulatedDiskThread disk;
   private final ExpectedLog expectedLog;
   private final Replica replica;
@@ -62,6 +63,7 @@ final class NodeProcess implements NodeOutbox {
     this.dice = dice.split();
     this.ticker = new Ticker(this::localNanos, Plan.TICK_MS, machine.config().raft().pauseTicks());
     this.idleTicks = new IdleTicks(this, this.dice.chance(0.2));
+    this.silence = new HonestSilence(this, world);
     this.expectedLog = new ExpectedLog(opened.recovered(), world.coverage);
     this.disk = new SimulatedDiskThread(this, world, opened.db(), dice.split());
     this.replica = new Replica(machine.config(), opened.recovered(), this.dice.generator(), this);
@@ -220,6 +222,7 @@ final class NodeProcess implements NodeOutbox {
         world.judges.woke();
       }
     }
+    silence.steps(input);
     replica.step(input);
   }
 
@@ -263,6 +266,7 @@ final class NodeProcess implements NodeOutbox {
     }
     world.trace.add("node", id(), "answers", open.request(), "with", response);
     world.judges.answered(this, open.request(), open.appliedBefore(), response);
+    silence.answered(open.request(), response);
     world.schedule.after(dice.between(0, 500), () -> open.asker().accept(response));
   }
 

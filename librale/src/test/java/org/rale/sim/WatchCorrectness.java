@@ -157,15 +157,19 @@ final class WatchCorrectness {
           ? null
           : "it was there all the time";
     }
-    boolean inVain =
-        failed.message().startsWith("there is no key ")
-            || failed.message().contains(" has not changed since revision ");
+    boolean inVain = isInVain(failed);
     if (inVain) {
       coverage.saw(CoveragePoint.AWAITED_IN_VAIN);
     }
     return inVain && !idle(wait, before.appliedIndex(), applied)
         ? "it was " + reference.at(wait.key(), applied)
         : null;
+  }
+
+  /** Tells a WAIT's "no change" from the other failures with the code TIMEOUT. */
+  static boolean isInVain(Response.Failed failed) {
+    return failed.message().startsWith("there is no key ")
+        || failed.message().contains(" has not changed since revision ");
   }
 
   private boolean was(Request.Wait wait, @Nullable Item item, long from, long to) {

@@ -170,6 +170,38 @@ class WatchLeaderTest {
   }
 
   @Test
+  void goesOnAtTheMemberThatACutOffServerRecommends() throws IOException {
+    try (FakeServer other = FakeServer.tcp(saying(leader(2, 3)));
+        FakeServer own = FakeServer.tcp(saying(none(2), WatchTest.cannotTell(other.address())))) {
+      watch(own.address(), "--count", "2")
+          .printed(lines("no leader term 2", "leader 2 n2 10.0.0.2 7401 term 3"));
+    }
+  }
+
+  /** Tells its term to a client that knows another, and otherwise refuses. */
+  private static Conduct leaderless(int term) {
+    return peer -> {
+      for (String line = peer.read(); line != null; line = peer.read()) {
+        if (line.contains("\"leader_id\":-1,\"term\":" + term)) {
+          peer.write("{\"status\":\"error\",\"code\":\"NO_LEADER\",\"message\":\"no\"}\n");
+        } else {
+          peer.write(none(term) + "\n");
+        }
+      }
+    };
+  }
+
+  @Test
+  void endsIfAllServersRefuseAlthoughTheirTermsDiffer() throws IOException {
+    try (FakeServer first = FakeServer.tcp(leaderless(2));
+        FakeServer second = FakeServer.tcp(leaderless(3))) {
+      Program.Run run = watch(first.address() + "," + second.address(), "-t", "1");
+      assertThat(run.out()).startsWith("no leader term ").hasLineCount(1);
+      assertThat(run.exit()).isEqualTo(3);
+    }
+  }
+
+  @Test
   void switchesServerIfOneRefusesOrHangs() throws IOException {
     try (FakeServer first = FakeServer.tcp(failing("SHUTTING_DOWN", "node 1 is shutting down"));
         FakeServer second = FakeServer.tcp(silent());

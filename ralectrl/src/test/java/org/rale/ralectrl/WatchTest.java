@@ -5,9 +5,12 @@ import static org.rale.ralectrl.FakeServer.failing;
 import static org.rale.ralectrl.FakeServer.replying;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.ralectrl.FakeServer.Conduct;
 
 /** WATCH and WAIT against scripted servers. */
@@ -89,6 +92,70 @@ class WatchTest {
           .printed("put 8 \"a\" \"1\"\nput 12 \"a\" \"2\"\n");
       assertThat(second.requests().get(0)).contains("\"from\":8");
       assertThat(third.requests().get(0)).contains("\"from\":11");
+    }
+  }
+
+  /** The reply of a node that learns of no changes, and recommends another. */
+  static String cannotTell(String other) {
+    return "{\"status\":\"error\",\"code\":\"NO_LEADER\",\"message\":\"cannot tell\","
+        + "\"servers\":[\"%s\"]}".formatted(other);
+  }
+
+  @Test
+  void goesOnAtARecommendedMemberAndReturnsWhenThatIsQuiet() throws IOException {
+    try (FakeServer other =
+            FakeServer.tcp(saying(events(8, put("a", "1", 8)), events(9), events(9)));
+        FakeServer own =
+            FakeServer.tcp(
+                saying(cannotTell(other.address())),
+                saying(events(10), events(11, put("a", "2", 11))))) {
+      new Program()
+          .run("-s", own.address(), "WATCH", "--from", "3", "--count", "2")
+          .printed("put 8 \"a\" \"1\"\nput 11 \"a\" \"2\"\n");
+      assertThat(other.requests()).as("a quiet listed server is not left for it").hasSize(2);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "WATCH --from 3,FORBIDDEN",
+    "WATCH --from 3,NOT_MEMBER",
+    "WATCH-LEADER,FORBIDDEN",
+    "WAIT a,FORBIDDEN"
+  })
+  void refusalOfARecommendedMemberDoesNotHideTheCause(String line, String code) throws IOException {
+    try (FakeServer other = FakeServer.tcp(failing(code, "not here"));
+        FakeServer own = FakeServer.tcp(replying(cannotTell(other.address())))) {
+      Program.Run run = new Program().run(("-t 1 -s " + own.address() + " " + line).split(" "));
+      assertThat(other.requests()).isNotEmpty();
+      assertThat(run.err()).doesNotContain("error: not here");
+      assertThat(run.exit()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void refusalIsReportedAlthoughTheLastRoundGotNoReply() throws IOException {
+    Conduct refusing = saying(cannotTell(FakeServer.closedAddress()));
+    try (FakeServer own = FakeServer.tcp(refusing, refusing, FakeServer.silent())) {
+      Program.Run run = new Program().run("-t", "1", "-s", own.address(), "WATCH", "--from", "3");
+      assertThat(run.err()).startsWith("ralectrl: error: cannot tell");
+    }
+  }
+
+  @Test
+  void electionThatOutlastsTheTimeoutEndsNoWatch() throws IOException {
+    String undecided =
+        "{\"status\":\"error\",\"code\":\"TIMEOUT\",\"message\":\"not yet\",\"revision\":3}";
+    // Each round is followed by a pause of 100 ms.
+    Conduct[] conducts = new Conduct[15];
+    Arrays.fill(conducts, saying(undecided));
+    conducts[14] = saying(events(8, put("a", "1", 8)));
+    try (FakeServer server = FakeServer.tcp(conducts);
+        FakeServer slow = FakeServer.tcp(failing("TIMEOUT", "time ran out"))) {
+      new Program()
+          .run("-s", server.address(), "-t", "1", "WATCH", "--from", "3", "--count", "1")
+          .printed("put 8 \"a\" \"1\"\n");
+      assertThat(new Program().run("-s", slow.address(), "-t", "0.2", "WATCH").exit()).isEqualTo(3);
     }
   }
 

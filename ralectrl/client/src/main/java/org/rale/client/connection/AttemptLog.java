@@ -98,7 +98,8 @@ final class AttemptLog {
     outcomeUnknown |= failed.code() == ErrorCode.UNKNOWN_OUTCOME;
   }
 
-  private void note(ServerAddress server, String text) {
+  /** Notes why a server was of no use, without any effect on the failure's code or hint. */
+  void note(ServerAddress server, String text) {
     String note = server + ": " + text;
     if (!notes.contains(note)) {
       notes.add(note);
@@ -116,6 +117,10 @@ final class AttemptLog {
         || failed.code() == ErrorCode.REVISION_MISMATCH
         || failed.code() == ErrorCode.LEASE_NOT_FOUND
         || failed.code() == ErrorCode.LEASE_LIMIT;
+  }
+
+  boolean hasRefusal() {
+    return refusal != null;
   }
 
   /** Returns the failure that sums up all attempts. */

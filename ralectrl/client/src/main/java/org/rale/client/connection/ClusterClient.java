@@ -37,6 +37,7 @@ public final class ClusterClient {
    */
   private static final int MAX_PASSES = 2;
 
+  private final List<ServerAddress> listed;
   private final ConnectionSecurity access;
   private final Duration timeout;
   private final @Nullable KeptConnection kept;
@@ -61,7 +62,8 @@ public final class ClusterClient {
       Duration timeout,
       @Nullable KeptConnection kept) {
     this.kept = kept;
-    this.addresses = List.copyOf(addresses);
+    this.listed = List.copyOf(addresses);
+    this.addresses = listed;
     this.access = access;
     this.timeout = timeout;
   }
@@ -150,6 +152,13 @@ public final class ClusterClient {
       if (reply != null) {
         if (seeksMember && isInNoCluster(reply)) {
           outsider = outsider == null ? new Member(server, reply) : outsider;
+          return null;
+        } else if (next.awaitsNews()
+            && !listed.contains(server)
+            && reply.response() instanceof Response.Failed failed
+            && failed.code() == ErrorCode.FORBIDDEN) {
+          // The user's own server, such as a control socket, may be of use again in a moment.
+          log.note(server, failed.text());
           return null;
         } else if (!shouldTryNextServer(reply, rule)) {
           return reply;

@@ -9,9 +9,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Reports the changes to all keys with a prefix, each once and in order. It stays with one server
- * as long as that server has changes to report. A quiet server may be partitioned, so the watch
- * then resumes on the next server from the last revision.
+ * Reports the changes to all keys with a prefix, each once and in order. If a server fails or can't
+ * tell what has changed, the watch resumes at another one from the last revision.
  */
 public final class KeyWatcher implements Closeable {
   private final LongPoll poll;
@@ -40,25 +39,21 @@ public final class KeyWatcher implements Closeable {
   }
 
   /**
-   * Waits for the next changes, and returns at least one.
+   * Waits for the next changes, and returns none if a server has seen none for a while.
    *
    * @throws Failure with REVISION_TOO_OLD if the servers have forgotten the next changes; also if
    *     no server gave a usable reply within the timeout, or if one reported an error that the
    *     others would report too
    */
   public Response.Events next() throws Failure {
-    while (true) {
-      Response.Events events =
-          poll.ask(() -> new Request.Watch(prefix, revision)).as(Response.Events.class);
-      boolean firstReply = revision < 0;
-      revision = Math.max(revision, events.revision());
-      if (!events.changes().isEmpty()) {
-        return events;
-      }
-      if (!firstReply) {
-        poll.useNextServer();
-      }
+    Response.Events events =
+        poll.ask(() -> new Request.Watch(prefix, revision)).as(Response.Events.class);
+    if (events.changes().isEmpty() && revision >= 0) {
+      // A quiet server may not have noticed yet that it is cut off.
+      poll.useNextServer();
     }
+    revision = Math.max(revision, events.revision());
+    return events;
   }
 
   @Override

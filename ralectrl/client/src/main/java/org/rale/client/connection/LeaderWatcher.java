@@ -24,6 +24,9 @@ public final class LeaderWatcher implements Closeable {
   /** The term in which each server last named a leader. */
   private final Map<ServerAddress, Long> terms = new HashMap<>();
 
+  /** The last reply of each server. */
+  private final Map<ServerAddress, Response.Leader> replies = new HashMap<>();
+
   /** What the server had replied before the latest request; null if that was its first. */
   private Response.@Nullable Leader previous;
 
@@ -48,6 +51,7 @@ public final class LeaderWatcher implements Closeable {
     while (true) {
       ServerReply reply = poll.ask(this::request);
       Response.Leader leader = (Response.Leader) reply.response();
+      replies.put(poll.server(), leader);
       boolean unchanged = leader.equals(previous);
       if (isInNewCluster(leader) || isChange(leader)) {
         lastReported = leader;
@@ -65,6 +69,11 @@ public final class LeaderWatcher implements Closeable {
     ServerReply last = poll.lastReply();
     previous = last == null ? null : (Response.Leader) last.response();
     Response.Leader known = previous != null ? previous : lastReported;
+    Response.Leader earlier = replies.get(poll.server());
+    if (earlier != null && earlier.leaderId() < 0 && !isChange(earlier)) {
+      // Otherwise the server would repeat that at once, and its refusals would never add up.
+      known = earlier;
+    }
     return known == null
         ? new Request.WatchLeader()
         : new Request.WatchLeader(known.leaderId(), known.term());

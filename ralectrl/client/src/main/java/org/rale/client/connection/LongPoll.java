@@ -13,7 +13,10 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** Sends the requests of a watch on a lasting connection, and moves on when a server fails. */
+/**
+ * Sends the requests of a watch on a lasting connection, and moves on when a server fails. A server
+ * that can't tell what has changed recommends other members, which are tried after the listed ones.
+ */
 final class LongPoll implements Closeable {
   /** The pause after each round in which no server gave a usable reply. */
   private static final long PAUSE_MS = 100;
@@ -33,17 +36,25 @@ final class LongPoll implements Closeable {
    */
   private static final Duration TOO_OLD_PATIENCE = Duration.ofSeconds(5);
 
+  /** How long servers may put off the end of a watch by saying that they can't tell yet. */
+  private static final Duration LONGEST_ELECTION = Duration.ofMinutes(1);
+
+  private final List<ServerAddress> listed;
   private final ServerRing<ServerAddress> servers;
   private final ConnectionSecurity access;
   private final Duration timeout;
   private @Nullable SingleServerClient client;
   private @Nullable ServerReply lastReply;
 
+  /** Whether a server of this round has said that it does not know yet whether it is up to date. */
+  private boolean undecided;
+
   /**
    * @param servers at least one, in the order to try them
    * @param timeout how long to keep trying while no server gives a usable reply
    */
   LongPoll(List<ServerAddress> servers, ConnectionSecurity access, Duration timeout) {
+    this.listed = List.copyOf(servers);
     this.servers = new ServerRing<>(servers);
     this.access = access;
     this.timeout = timeout;
@@ -58,7 +69,7 @@ final class LongPoll implements Closeable {
    */
   ServerReply ask(Supplier<Request> request) throws Failure {
     Request first = request.get();
-    Duration poll = shorter(timeout.dividedBy(servers.all().size()), LONGEST_POLL);
+    Duration poll = shorter(timeout.dividedBy(listed.size()), LONGEST_POLL);
     ServerReply reply =
         attempt(servers.current(), first, poll, Deadline.in(poll), log(first), new ArrayList<>());
     if (reply == null) {
@@ -72,8 +83,12 @@ final class LongPoll implements Closeable {
   /** Goes round the servers until one gives a usable reply. */
   private ServerReply search(Supplier<Request> request) throws Failure {
     Deadline end = Deadline.in(timeout);
+    Deadline electionEnd = Deadline.in(LONGEST_ELECTION);
     ServerReply lastTooOld = null;
+    // The last round may be too short for any reply, and then tells nothing about the cause.
+    AttemptLog telling = null;
     while (true) {
+      undecided = false;
       Deadline deadline = end;
       AttemptLog log = log(request.get());
       List<ServerReply> tooOld = new ArrayList<>();
@@ -89,16 +104,22 @@ final class LongPoll implements Closeable {
       if (reply != null) {
         return reply;
       }
+      if (telling == null || log.hasRefusal() || !telling.hasRefusal()) {
+        telling = log;
+      }
       if (!tooOld.isEmpty()) {
         lastTooOld = tooOld.get(tooOld.size() - 1);
         end = soon(end);
+      } else if (undecided && !electionEnd.isOver()) {
+        // Only the server knows how long an election may take. After that time, it refuses.
+        end = Deadline.in(timeout);
       }
       boolean allTooOld = tooOld.size() == servers.all().size();
       if (!allTooOld) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(Math.min(PAUSE_MS, end.leftMs())));
       }
       if (allTooOld || end.isOver()) {
-        throw lastTooOld == null ? log.failure() : AttemptLog.asFailure(lastTooOld, List.of());
+        throw lastTooOld == null ? telling.failure() : AttemptLog.asFailure(lastTooOld, List.of());
       }
     }
   }
@@ -129,22 +150,32 @@ final class LongPoll implements Closeable {
     if (client == null) {
       client = new SingleServerClient(server, access, timeout);
     }
-    ServerReply reply = client.attempt(request, wait, deadline, log);
-    if (reply != null) {
-      if (!(reply.response() instanceof Response.Failed failed)) {
-        return reply;
-      }
-      if (failed.code() == ErrorCode.REVISION_TOO_OLD) {
-        // Another server may remember more changes.
-        tooOld.add(reply);
-      } else if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
-        throw AttemptLog.asFailure(reply, List.of());
-      }
-      log.refused(server, reply);
-      // A watch of the leader reports the view of the servers that the user named.
-      if (request instanceof Request.Watch) {
+    try {
+      ServerReply reply = client.attempt(request, wait, deadline, log);
+      if (reply != null) {
+        if (!(reply.response() instanceof Response.Failed failed)) {
+          return reply;
+        }
+        if (failed.code() == ErrorCode.REVISION_TOO_OLD) {
+          // Another server may remember more changes.
+          tooOld.add(reply);
+        } else if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
+          throw AttemptLog.asFailure(reply, List.of());
+        }
+        undecided |= failed.code() == ErrorCode.TIMEOUT && failed.revision() > 0;
         servers.addAll(reply.recommended());
+        if (listed.contains(server)) {
+          log.refused(server, reply);
+        } else {
+          log.note(server, failed.text());
+        }
       }
+    } catch (Failure e) {
+      if (listed.contains(server)) {
+        throw e;
+      }
+      // The user of a control socket may have no login or certificate for other members.
+      log.note(server, e.text());
     }
     close();
     return null;
@@ -160,11 +191,18 @@ final class LongPoll implements Closeable {
     return servers.current();
   }
 
-  /** Moves to the next server, if there is another. */
+  /**
+   * Moves to the next listed server, if there is another. Unlisted ones may be out of this client's
+   * reach, so a visit would only delay the changes.
+   */
   void useNextServer() {
-    if (servers.all().size() > 1) {
+    ServerAddress former = servers.current();
+    servers.advance();
+    if (!listed.contains(servers.current())) {
+      servers.rewind();
+    }
+    if (!servers.current().equals(former)) {
       close();
-      servers.advance();
     }
   }
 

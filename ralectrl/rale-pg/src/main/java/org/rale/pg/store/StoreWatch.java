@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.client.connection.Deadline;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -39,7 +40,7 @@ public final class StoreWatch implements Closeable {
 
   /**
    * Returns true as soon as a key may have changed since the previous call, and false after about
-   * this time if none has. While the watch fails, it pauses for up to this time too.
+   * this time if none has. While the watch fails at once, it pauses for up to this time too.
    */
   public boolean await(Duration time) throws InterruptedException {
     Thread.sleep(pauseMs);
@@ -49,6 +50,7 @@ public final class StoreWatch implements Closeable {
       followed = inUse;
       own = inUse.copy();
     }
+    Deadline soon = Deadline.in(time.dividedBy(2));
     try {
       if (own.ask(new Request.Watch(prefix, revision), time) instanceof Response.Events events) {
         boolean changed = revision == UNKNOWN || !events.changes().isEmpty();
@@ -60,8 +62,16 @@ public final class StoreWatch implements Closeable {
       // The channel finds and reports the same problem.
     }
     revision = UNKNOWN;
-    pauseMs = Math.min(time.toMillis(), Math.max(FIRST_ERROR_PAUSE_MS, 2 * pauseMs));
+    // A node without a leader keeps the request waiting. A further pause would only make the caller
+    // miss the store's return.
+    pauseMs =
+        soon.isOver() ? 0 : Math.min(time.toMillis(), Math.max(FIRST_ERROR_PAUSE_MS, 2 * pauseMs));
     return true;
+  }
+
+  /** Returns how long the next call pauses before it asks. */
+  long pauseMs() {
+    return pauseMs;
   }
 
   @Override
