@@ -7,7 +7,11 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import java.util.List;
+import org.rale.raled.etcd.proto.RequestOp;
+import org.rale.raled.etcd.proto.TxnRequest;
 import org.rale.raled.etcd.service.CurrentClient;
+import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.session.ClientSession;
 
 /**
@@ -20,6 +24,9 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   /** The approximate memory that grpc and the services keep for a call. */
   private static final int CALL_BYTES = 1 << 10;
+
+  /** The same for a condition or a step of a transaction, whose encoding may have seven bytes. */
+  private static final int PART_BYTES = 256;
 
   /** An only answer up to this length is counted with its call, and so is never refused. */
   private static final int SHORT_ANSWER_BYTES = 1 << 10;
@@ -57,7 +64,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     BoundedCall<Q, A> bounded = new BoundedCall<>(call);
     if (!bounded.hold(0)) {
-      bounded.close(noRoom(bounded.streams), new Metadata());
+      bounded.close(EtcdError.noRoom(bounded.streams), new Metadata());
       return bounded.service;
     }
     if (bounded.streams) {
@@ -72,13 +79,6 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     return bounded.new Events();
   }
 
-  /** Clients give up a lease or a watch after any other code than UNAVAILABLE. */
-  static Status noRoom(boolean streams) {
-    return streams
-        ? Status.UNAVAILABLE.withDescription("the node has too many requests")
-        : Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
-  }
-
   /** Holds the memory of the call, and this much input that grpc may buffer for it. */
   private boolean hold(long inputBytes) {
     long bytes = inputBytes + CALL_BYTES + (streams ? READY_BYTES : SHORT_ANSWER_BYTES);
@@ -87,6 +87,24 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       ownBytes = bytes;
     }
     return hasRoom;
+  }
+
+  /** Holds what the objects of a transaction take beyond its encoding, which is counted already. */
+  private boolean holdParts(TxnRequest txn) {
+    long bytes = (long) parts(txn) * PART_BYTES - CALL_BYTES;
+    return bytes <= 0 || hold(Math.max(0, bytes - txn.getSerializedSize()));
+  }
+
+  private static int parts(TxnRequest txn) {
+    return txn.getCompareCount() + parts(txn.getSuccessList()) + parts(txn.getFailureList());
+  }
+
+  private static int parts(List<RequestOp> steps) {
+    int parts = steps.size();
+    for (RequestOp step : steps) {
+      parts += step.hasRequestTxn() ? parts(step.getRequestTxn()) : 0;
+    }
+    return parts;
   }
 
   @Override
@@ -143,7 +161,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private void abort(Status status) {
     aborted = true;
     close(status, new Metadata());
-    // Later, because the service is the caller of this method.
+    // Later, because the service may be the caller of this method.
     session.execute(() -> service.onCancel());
   }
 
@@ -173,9 +191,17 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         return;
       }
       wanted--;
+      Status refusal = BoundedParser.refusal(getMethodDescriptor(), message);
+      if (refusal == null && message instanceof TxnRequest txn && !holdParts(txn)) {
+        refusal = EtcdError.noRoom(streams);
+      }
+      if (refusal != null) {
+        abort(refusal);
+        return;
+      }
       service.onMessage(message);
       if (wanted == 0 && !closed && !hold(WINDOW_BYTES)) {
-        abort(noRoom(streams));
+        abort(EtcdError.noRoom(streams));
       }
     }
 

@@ -83,7 +83,7 @@ public final class GrpcServer {
             .addTransportFilter(new Identifying())
             .addStreamTracerFactory(RequestMemory.OF_EACH_CALL)
             .intercept(BoundedCall::start)
-            .addServices(services)
+            .addServices(services.stream().map(BoundedParser::install).toList())
             .build();
     try {
       server.start();

@@ -6,6 +6,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.etcd.service.CurrentClient;
+import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.session.ClientSession;
 
@@ -47,7 +48,7 @@ final class RequestMemory extends ServerStreamTracer {
     }
     if (!GrpcConnection.holdRequest(session, counted(received + more) - counted(received))) {
       // grpc ends a call in this way too if its message is too long.
-      throw BoundedCall.noRoom(streams).asRuntimeException();
+      throw EtcdError.noRoom(streams).asRuntimeException();
     }
     received += more;
   }

@@ -4,7 +4,9 @@ import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -17,6 +19,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.Pieces;
 import org.rale.raled.etcd.service.CurrentClient;
+import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.http.HttpResponder;
 import org.rale.raled.http.Unavailable;
 import org.rale.raled.session.Client;
@@ -40,47 +43,69 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
 
   private final MethodDescriptor<Q, A> method;
   private final HttpResponder out;
-  private final Deque<Q> requests;
+  private final ServerCallHandler<Q, A> handler;
+  private final Deque<Q> requests = new ArrayDeque<>(1);
   private @Nullable Listener<Q> service;
   private @Nullable A onlyAnswer;
+  private long heldBytes;
   private int wanted;
   private boolean halfClosed;
   private boolean closed;
   private boolean cancelled;
 
-  private JsonCall(MethodDescriptor<Q, A> method, Deque<Q> requests, HttpResponder out) {
-    this.method = method;
-    this.requests = requests;
+  JsonCall(ServerMethodDefinition<Q, A> method, HttpResponder out) {
+    this.method = method.getMethodDescriptor();
+    this.handler = method.getServerCallHandler();
     this.out = out;
   }
 
-  /**
-   * Passes a request to its service.
-   *
-   * @param requests messages of the type that the method takes
-   */
-  @SuppressWarnings("unchecked")
-  static <Q, A> void start(
-      ServerMethodDefinition<Q, A> method, List<?> requests, Metadata headers, HttpResponder out) {
-    JsonCall<Q, A> call =
-        new JsonCall<>(method.getMethodDescriptor(), new ArrayDeque<>((List<Q>) requests), out);
-    out.listen(call);
-    Listener<Q> service = method.getServerCallHandler().startCall(call, headers);
-    call.service = service;
-    service.onReady();
-    call.deliver();
+  /** Holds the memory for the parsed requests. Without room, ends the call and returns false. */
+  boolean hold(long bytes) {
+    if (!out.session().requestMemory().tryAdd(bytes)) {
+      close(EtcdError.noRoom(method.getType() != MethodType.UNARY), new Metadata());
+      return false;
+    }
+    heldBytes = bytes;
+    return true;
   }
 
+  /** Releases the parsed requests and their memory. */
+  void release() {
+    requests.clear();
+    out.session().requestMemory().add(-heldBytes);
+    heldBytes = 0;
+  }
+
+  /**
+   * Passes the requests to their service.
+   *
+   * @param messages of the type that the method takes
+   */
+  @SuppressWarnings("unchecked")
+  void start(List<?> messages, Metadata headers) {
+    requests.addAll((List<Q>) messages);
+    out.listen(this);
+    Listener<Q> started = handler.startCall(this, headers);
+    service = started;
+    started.onReady();
+    deliver();
+  }
+
+  /** As over gRPC, a stream takes no requests while its client does not read the answers. */
   private void deliver() {
     if (service == null) {
       return;
     }
-    while (wanted > 0 && !requests.isEmpty() && !closed && !cancelled) {
+    boolean streams = !method.getType().clientSendsOneMessage();
+    while (wanted > 0 && !requests.isEmpty() && (!streams || out.isWritable())) {
       wanted--;
       service.onMessage(requests.remove());
     }
     if (requests.isEmpty() && !halfClosed && !closed && !cancelled) {
       halfClosed = true;
+      if (streams) {
+        release();
+      }
       service.onHalfClose();
     }
   }
@@ -117,6 +142,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
       return;
     }
     closed = true;
+    release();
     if (status.getCode() == Code.UNAVAILABLE && !out.hasBegun()) {
       unavailable(status);
     } else if (method.getType().serverSendsOneMessage()) {
@@ -160,6 +186,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
   public void writable() {
     if (service != null && !closed && !cancelled) {
       service.onReady();
+      // Later, because the service may be writing an answer.
+      request(0);
     }
   }
 
@@ -168,6 +196,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
   public void closed() {
     if (service != null && !closed && !cancelled) {
       cancelled = true;
+      release();
       service.onCancel();
     }
   }

@@ -31,8 +31,14 @@ import org.rale.raled.limits.AnonymousConnections;
 
 /** Answers requests for the paths of etcd's JSON interface. */
 public final class JsonRoutes {
-  /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
+  /** More than the longest transaction has. */
   private static final int MAX_VALUES = 50_000;
+
+  /** The approximate memory of a parsed value, whose text may have two characters. */
+  private static final long VALUE_BYTES = 80;
+
+  /** So many values are counted with their connection, so a short request is never refused. */
+  private static final int FREE_VALUES = 64;
 
   /** The prefix of etcd 3.3, which later releases serve too. */
   private static final String FORMER_PREFIX = "/v3beta/";
@@ -81,8 +87,13 @@ public final class JsonRoutes {
               : EtcdError.INVALID_TOKEN.status());
       return;
     }
-    if (hasTooManyValues(request.content())) {
+    int values = countValues(request.content());
+    if (values > MAX_VALUES) {
       refuse(answer, EtcdError.TOO_LARGE.status());
+      return;
+    }
+    JsonCall<?, ?> call = new JsonCall<>(method, answer);
+    if (!call.hold(Math.max(0, values - FREE_VALUES) * VALUE_BYTES)) {
       return;
     }
     var marshaller = (PrototypeMarshaller<?>) method.getMethodDescriptor().getRequestMarshaller();
@@ -97,6 +108,7 @@ public final class JsonRoutes {
               ? List.of(JsonReading.one(text, prototype))
               : JsonReading.all(text, prototype);
     } catch (InvalidProtocolBufferException e) {
+      call.release();
       refuse(answer, Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
       return;
     }
@@ -105,16 +117,15 @@ public final class JsonRoutes {
       // The service decides whether an invalid token is an error.
       headers.put(Authentication.TOKEN, token);
     }
-    JsonCall.start(method, messages, headers, answer);
+    call.start(messages, headers);
   }
 
   /** Counts without parsing. Keys and values are in Base64, which has none of these characters. */
-  private static boolean hasTooManyValues(ByteBuf body) {
+  private static int countValues(ByteBuf body) {
     int[] values = {0};
-    return body.readableBytes() > MAX_VALUES
-        && body.forEachByte(sign ->
-            (sign != ',' && sign != ';' && sign != '{' && sign != '[') || ++values[0] <= MAX_VALUES)
-            >= 0;
+    body.forEachByte(sign ->
+        (sign != ',' && sign != ';' && sign != '{' && sign != '[') || ++values[0] <= MAX_VALUES);
+    return values[0];
   }
 
   private static void refuse(HttpResponder answer, Status status) {

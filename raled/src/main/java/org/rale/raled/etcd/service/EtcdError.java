@@ -61,6 +61,16 @@ public enum EtcdError {
     return code.toStatus().withDescription(text);
   }
 
+  /**
+   * Returns the error for a call without memory. Clients give up a lease or a watch after any other
+   * code than UNAVAILABLE.
+   */
+  public static Status noRoom(boolean streams) {
+    return streams
+        ? Status.UNAVAILABLE.withDescription("the node has too many requests")
+        : TOO_MANY_REQUESTS.status();
+  }
+
   /** Ends a call that has not reached its service. */
   <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
     return refuse(call, status());

@@ -1,7 +1,9 @@
 package org.rale.raled.etcd.service;
 
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
@@ -52,7 +54,12 @@ final class KeyWatch {
     this.node = node;
     this.stream = stream;
     this.id = id;
-    this.options = options;
+    // A request may repeat its filters thousands of times.
+    List<FilterType> filters =
+        Stream.of(FilterType.NOPUT, FilterType.NODELETE)
+            .filter(options.getFiltersList()::contains)
+            .toList();
+    this.options = options.toBuilder().clearFilters().addAllFilters(filters).build();
     this.range = range(options);
     this.prefix = Ranges.commonPrefix(range);
     this.start = options.getStartRevision() > 0 ? options.getStartRevision() : revision + 1;
