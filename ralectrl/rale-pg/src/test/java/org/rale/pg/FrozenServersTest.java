@@ -1,6 +1,5 @@
 package org.rale.pg;
 
-import org.rale.agentkeys.KeyLikeness;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,6 +21,7 @@ import org.rale.agentkeys.ChangeCause;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.KeyLikeness;
 import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.PrimaryChange;
 import org.rale.agentkeys.Roster;

@@ -28,7 +28,8 @@ final class ImportCommand implements Subcommand {
   private static final Option OVERWRITE =
       Option.flag("Replace other values, and take the keys off their leases.", "--overwrite");
   private static final Option FORCE =
-      Option.flag("Write the keys of rale-pg too, and those below its clusters' prefixes.", "--force");
+      Option.flag(
+          "Write the keys of rale-pg too, and those below its clusters' prefixes.", "--force");
 
   @Override
   public Syntax syntax() {
@@ -41,7 +42,8 @@ final class ImportCommand implements Subcommand {
                 + " batches. Keys that were on a lease, and those of rale-pg, are skipped.",
             "The exit code is 5 if any other key is left out. Without --overwrite, a key keeps"
                 + " another value or a lease. A lock that is held always stays. Without --force,"
-                + " nothing is written below the prefix of a cluster that rale-pg has in the store.",
+                + " nothing is written below the prefix of a cluster that rale-pg has in the"
+                + " store.",
             "An interrupted import says what it has written, and can be repeated. --timeout"
                 + " limits each request."),
         new Syntax.Positions("FILE", "The exported keys, or - for standard input."),
@@ -107,7 +109,8 @@ final class ImportCommand implements Subcommand {
         result.intruding(),
         all,
         "left out %s below the prefix of a cluster that rale-pg has in this store",
-        "Give the keys other names in the file. Use --force only if that cluster no longer exists.");
+        "Give the keys other names in the file. Use --force only if that cluster no longer"
+            + " exists.");
     requireNone(
         result.kept(),
         all,

@@ -1,6 +1,5 @@
 package org.rale.ralectrl.doctor;
 
-import org.rale.agentkeys.KeyLikeness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.agentkeys.Cause;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.KeyLikeness;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Severity;

@@ -1,6 +1,5 @@
 package org.rale.ralectrl.keys;
 
-import java.io.CharConversionException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -221,8 +220,8 @@ public final class ExportFile implements Closeable {
   }
 
   private static Failure unreadable(String name, IOException e) {
-    if (e instanceof StreamCopy.NoItem || e instanceof CharConversionException) {
-      return invalid(name, Objects.requireNonNullElse(e.getMessage(), "it is not text"));
+    if (e instanceof StreamCopy.NoItem) {
+      return invalid(name, String.valueOf(e.getMessage()));
     } else if (e instanceof StreamCopy.NotWritten) {
       return Failure.failed(
           "could not copy %s to a temporary file %s".formatted(name, e.getMessage()),

@@ -1,8 +1,5 @@
 package org.rale.ralectrl.keys;
 
-import org.rale.agentkeys.KeyLikeness;
-import org.rale.dstore.Item;
-import org.rale.ralectrl.lock.LockedRun;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.KeyLikeness;
 import org.rale.bytes.Bytes;
 import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.ListElement;
@@ -22,6 +20,7 @@ import org.rale.client.output.Quoted;
 import org.rale.dstore.Compare;
 import org.rale.dstore.Compare.Relation;
 import org.rale.dstore.Compare.Target;
+import org.rale.dstore.Item;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StepResult.KeyItem;
@@ -29,6 +28,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
 import org.rale.ralectrl.keys.ExportFile.Entry;
+import org.rale.ralectrl.lock.LockedRun;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -140,7 +140,8 @@ public final class Import {
     } catch (Failure e) {
       throw stopped(e);
     }
-    return new Result(written, unchanged, kept, locks, leased, ofAgents, intruding, file.isTruncated());
+    return new Result(
+        written, unchanged, kept, locks, leased, ofAgents, intruding, file.isTruncated());
   }
 
   /** Finds what only the whole file shows. */
@@ -163,7 +164,8 @@ public final class Import {
     }
 
     void measure(Entry entry) {
-      if (!entry.leased() && (longest == null || entry.value().length() > longest.value().length())) {
+      if (!entry.leased()
+          && (longest == null || entry.value().length() > longest.value().length())) {
         longest = entry;
       }
     }

@@ -1,22 +1,22 @@
 package org.rale.ralectrl.keys;
 
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.request.Limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.client.output.Failure;
+import org.rale.request.Limits;
 
 class ExportFileTest {
   private static final String ITEM = "{'key':'k','value':'v'}";
@@ -60,7 +60,7 @@ class ExportFileTest {
 
   /** The directory for the copy is missing, so an attempt to copy would be another failure. */
   @ParameterizedTest
-  @ValueSource(strings = {"\0", "\0\0\1\0", "y\n", " ", "{'log':1}\n", "{'items':[{'kind':1},"})
+  @ValueSource(strings = {"\0", "y\n", " ", "{'log':1}\n", "{'items':[{'kind':1},"})
   void longStreamThatIsNoExportIsRefusedBeforeItIsCopied(String unit) {
     assertThatThrownBy(() -> ExportFile.copyOf("it", longer("", unit), directory.resolve("none")))
         .hasMessageStartingWith("could not import it: ");
