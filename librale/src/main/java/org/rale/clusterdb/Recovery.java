@@ -163,7 +163,7 @@ final class Recovery {
         if (ahead.zerosFrom() > batchEnd && isCutShort(size)) {
           throw cutShort(
               size,
-              "If there is no other copy, truncate -s "
+              "If there is neither another copy nor another member, truncate -s "
                   + formerSize
                   + " FILE lets it open without the missing data. ");
         }

@@ -198,8 +198,7 @@ final class Applier {
             + context.nodeId()
             + " differs from the leader's at index "
             + index
-            + ": one of them has faulty memory, a faulty disk or a bug. Compare state_hash in the"
-            + " STATUS of all nodes, then REMOVE the node that differs, empty its data directory"
-            + " and ADD it again");
+            + ", so one of them has faulty memory, a faulty disk or a bug: "
+            + NodeProblem.divergedHint(context));
   }
 }

@@ -93,13 +93,14 @@ final class PeerInputs {
   }
 
   private void linkRefused(ReplicaInput.LinkRefused refused) {
-    memberLocations.refused(refused.refused());
-    Refused shown = context.rival.refused(refused.nodeId(), refused.refused());
+    Refused refusal = refused.refused();
+    memberLocations.refused(refusal);
+    context.rival.refused(refused.nodeId(), refusal);
     // The other node may still have a link of its own to this one: a refusal concerns only the link
     // that this node dialled.
-    if (context.links.refused(refused.nodeId(), shown, context.now())) {
+    if (context.links.refused(refused.nodeId(), refusal, context.now())) {
       context.note(
-          Event.Level.WARNING, "no link to node " + refused.nodeId() + ": " + shown.reason());
+          Event.Level.WARNING, "no link to node " + refused.nodeId() + ": " + refusal.reason());
     }
   }
 

@@ -98,6 +98,9 @@ final class Reports {
     if (rival != null) {
       fields.add(Field.of("cluster_warning", rival));
     }
+    if (!context.identity().inCluster()) {
+      context.links.caller().ifPresent(node -> fields.add(Field.of("called_by", node.nodeId())));
+    }
     moves.warning().ifPresent(text -> fields.add(Field.of("address_warning", text)));
     String problemText = problem.of(state);
     if (problemText != null) {

@@ -2,18 +2,24 @@ package org.rale.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Lack;
 import org.rale.dstore.Origin;
+import org.rale.raft.Entry;
 import org.rale.raft.Membership;
+import org.rale.raft.Message;
+import org.rale.raft.Payload;
 import org.rale.request.ErrorCode;
 import org.rale.request.PathInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
 
 /** Tests the explanation that an unhealthy node gives to its operator. */
 final class NodeProblemTest {
@@ -152,6 +158,30 @@ final class NodeProblemTest {
     ManualReplica founder = ManualReplica.founder();
     founder.link(2, 0);
     assertThat(problem(founder)).contains("missing nodes of cluster_members: node 3 at 10.0.0.3");
+  }
+
+  private static String problemAfterOtherHash(Membership members) {
+    ManualReplica node = ManualReplica.inCluster(members).following();
+    List<Entry> entries =
+        LongStream.rangeClosed(11, 1024)
+            .mapToObj(i -> new Entry(i, 2, new Payload.Empty()))
+            .toList();
+    node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 1024, entries));
+    node.sync();
+    node.ticks(1);
+    node.turn(
+        new ReplicaInput.FromPeer(
+            new Identity(ManualReplica.CLUSTER, 2, 102), new PeerMessage.StateDigest(1024, 7)));
+    return problem(node);
+  }
+
+  @Test
+  void divergedNodeAdvisesARepairOnlyIfAThirdNodeCanShowWhichIsWrong() {
+    assertThat(problemAfterOtherHash(ManualReplica.THREE))
+        .contains("the odd one", "raled --rejoin");
+    assertThat(problemAfterOtherHash(ManualReplica.THREE.without(3)))
+        .contains("erase nothing")
+        .doesNotContain("--rejoin");
   }
 
   @Test

@@ -239,7 +239,9 @@ public record StoreDiagnosis(Cluster cluster) {
     }
     if (voters > 3) {
       String message = "%d voters survive no more failures than %d".formatted(voters, voters - 1);
-      return List.of(new Finding(HINT, message, message, advice.add() + " Or REMOVE one."));
+      // Without a voter that is online, the cluster would survive fewer failures than now.
+      String remove = cluster.votersOnline() == voters ? " Or REMOVE one." : "";
+      return List.of(new Finding(HINT, message, message, advice.add() + remove));
     }
     // One node may be all that is wanted. Two are worse, since the failure of either stops both.
     return List.of(

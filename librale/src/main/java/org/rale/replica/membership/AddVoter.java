@@ -158,8 +158,9 @@ final class AddVoter implements MembershipTask {
         refused.refusal() == Handshake.Refusal.OTHER_CLUSTER
             ? "the membership is unchanged; if node "
                 + node.id()
-                + " is alone in its cluster, restart it instead with raled --rejoin --replace"
-                + " --server HOST:PORT, naming a member of this one"
+                + " is alone in its cluster or was removed from it, and its keys are not needed,"
+                + " restart it with raled --rejoin --replace --server HOST:PORT, naming a member of"
+                + " this one"
             : "the membership is unchanged");
   }
 

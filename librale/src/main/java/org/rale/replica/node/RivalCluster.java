@@ -147,22 +147,14 @@ public final class RivalCluster {
         && context.membership().voters().equals(List.of(context.nodeId()));
   }
 
-  /**
-   * Takes note of a refusal from the address of this node id, and returns it as it should be shown.
-   * Another cluster advises emptying this node, which may have the only good data.
-   */
-  public Refused refused(int nodeId, Refused refused) {
-    if (!context.identity().isForeign(refused.sender()) || !isMissing(nodeId)) {
-      return refused;
-    }
-    if (refusals.add(refused.sender())) {
+  /** Takes note of a refusal from the address of this node id. */
+  public void refused(int nodeId, Refused refused) {
+    if (context.identity().isForeign(refused.sender())
+        && isMissing(nodeId)
+        && refusals.add(refused.sender())) {
       strayMember = nodeId;
       remind();
     }
-    return new Refused(
-        refused.sender(),
-        refused.refusal(),
-        refused.reason() + "; but first find out which of the two clusters has the right data");
   }
 
   private boolean isMissing(int nodeId) {

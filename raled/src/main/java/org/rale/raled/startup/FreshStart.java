@@ -64,10 +64,13 @@ public record FreshStart(
         && config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
       throw refusal(
           "cluster_members lists other nodes, but a backup is restored on a single node.",
-          Hint.sentence(
-              "Add --replace, and let the others return with --rejoin --replace. Or remove"
-                  + " cluster_members from the configuration, restore, and then ADD the other nodes"
-                  + " with empty data directories."));
+          advice()
+              .ifFoundersWork()
+              .orElse(
+                  Hint.sentence(
+                      "Stop all nodes, add --replace, and let the others return with --rejoin"
+                          + " --replace. Or remove cluster_members from the configuration, restore,"
+                          + " and then ADD the other nodes with empty data directories.")));
     }
     Path name = backup.equals(StandardInput.NAME) ? backup : backup.toAbsolutePath().normalize();
     String option = "--restore " + name;
@@ -113,7 +116,7 @@ public record FreshStart(
     NewCluster.Source source = NewCluster.ofBackup(backup, file, HeapBudget.ofProcess().opening());
     try (FileStorage storage = FileStorage.openForRepair(config.dataDirectory())) {
       if (!replace) {
-        NewCluster.requireNoFile(storage);
+        requireNoFile(storage, source, file);
       }
       Preflight.requireOwnData(config);
       writeNewCluster(storage, source, "backup " + backup);
@@ -122,6 +125,24 @@ public record FreshStart(
         start.write(config.dataDirectory());
       }
     }
+  }
+
+  /** Advises {@code --replace} only if the backup's cluster does not work without this node. */
+  private void requireNoFile(FileStorage storage, NewCluster.Source source, ClusterDbFile backup)
+      throws IOException, StartException {
+    try {
+      NewCluster.requireNoFile(storage);
+    } catch (ClusterDbException e) {
+      Optional<Hint> instead =
+          mayBeOfThisCluster(backup)
+              ? advice().ifWorking(source.membership(), source.identity().clusterId())
+              : Optional.empty();
+      throw instead.map(failure(e)::withHint).orElseGet(() -> failure(e));
+    }
+  }
+
+  private RecoveryAdvice advice() {
+    return new RecoveryAdvice(config);
   }
 
   /**
@@ -143,6 +164,11 @@ public record FreshStart(
       String file = config.dataDirectory().resolve("cluster.db").toString();
       String old = NewCluster.hex(source.identity().clusterId());
       if (confirm == null) {
+        Optional<Hint> instead =
+            advice().ifWorking(source.membership(), source.identity().clusterId());
+        if (instead.isPresent()) {
+          throw refusal("the majority is not lost, so nothing was changed.", instead.get());
+        }
         describeFile(source, file);
         askForClusterId(old);
       } else if (!confirm.equalsIgnoreCase(old)) {
@@ -235,10 +261,7 @@ public record FreshStart(
               + " old cluster has passed that revision, fencing tokens will repeat. Check the"
               + " clock; if it is wrong, set it and restore again.");
     }
-    print(
-        "when it runs, each other node returns with: raled --rejoin --replace --exit-when-done"
-            + " --server "
-            + MemberAddress.of(self));
+    advice().returnOf(source.membership()).forEach(this::print);
     stale.notes().forEach(this::print);
   }
 

@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -62,6 +63,9 @@ class FreshStartTest {
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private Path data;
   private Path config;
+
+  /** The members that a backup names. */
+  private List<Member> backedUp = List.of(member(2, true));
 
   @BeforeEach
   void configure() throws Exception {
@@ -125,7 +129,7 @@ class FreshStartTest {
   }
 
   private static Member member(int id, boolean voter) {
-    return new Member(id, "node" + id, "10.0.0." + id, 7400, 7401, 90 + id, voter);
+    return new Member(id, "node" + id, "127.0.0.1", id, id, 90 + id, voter);
   }
 
   /** The file of node 1 of three, with one key at revision 2. */
@@ -159,7 +163,7 @@ class FreshStartTest {
     table.apply(
         9, StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"))));
     Path path = dir.resolve("backup");
-    SnapshotMeta meta = new SnapshotMeta(9, 3, new Membership(List.of(member(2, true))));
+    SnapshotMeta meta = new SnapshotMeta(9, 3, new Membership(backedUp));
     try (BackupFile file = BackupFile.begin(path, true, cluster, meta, 4, salt)) {
       table.freeze().pieces(100).forEachRemaining(piece -> write(file, piece));
       file.finish();
@@ -202,8 +206,8 @@ class FreshStartTest {
     assertThat(err())
         .contains("cluster     " + OLD_ID)
         .contains(
-            "1:node1:10.0.0.1:7400:7401, 2:node2:10.0.0.2:7400:7401,"
-                + " 3:node3:10.0.0.3:7400:7401 (learner), 4:node4")
+            "1:node1:127.0.0.1:1:1, 2:node2:127.0.0.1:2:2,"
+                + " 3:node3:127.0.0.1:3:3 (learner), 4:node4")
         .contains("index 2 of term 3, and no key has a later revision; the highest term is 4")
         .contains("table       1 keys", "loses every change after index 2");
     assertThat(newCluster().hardState()).isEqualTo(new HardState(5, 0));
@@ -320,12 +324,47 @@ class FreshStartTest {
   @Test
   void restoreIsRefusedIfClusterMembersListsOtherNodes() throws Exception {
     String backup = backup().toString();
-    configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
+    configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:2:2\n");
     assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
     assertThat(err()).contains("cluster_members lists other nodes", "ADD the other nodes");
     assertThat(data).doesNotExist();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401\n");
     assertThat(run(null, "--restore", backup)).isZero();
+  }
+
+  private String restoredWith(String settings) throws Exception {
+    configure(settings);
+    assertThat(run(null, "--restore", backup().toString(), "--replace", "--exit-when-done"))
+        .as(err())
+        .isZero();
+    return err();
+  }
+
+  /** With --replace, a restore calls none of these addresses. */
+  @Test
+  void restorePrintsWhatTheFormerMembersNeedToBeLetIn() throws Exception {
+    assertThat(restoredWith("")).doesNotContain("trusted_networks", "shared_secret");
+    backedUp =
+        List.of(
+            new Member(1, "one", "192.0.2.1", 7400, 7401, 91, true),
+            new Member(2, "two", "192.0.2.2", 7400, 7401, 92, true),
+            new Member(3, "three", "2001:db8::3", 7400, 7401, 93, true));
+    assertThat(restoredWith("")).contains(" trusted_networks = 192.0.2.2, 2001:db8::3\n");
+    assertThat(restoredWith("trusted_networks = 192.0.2.0/24, 198.51.100.7\n"))
+        .contains(" trusted_networks = 192.0.2.0/24, 198.51.100.7, 2001:db8::3\n");
+    assertThat(
+            restoredWith(
+                "cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:192.0.2.2:7400:7401\n"))
+        .contains(" trusted_networks = 2001:db8::3\n");
+    assertThat(restoredWith("require_auth = on\n"))
+        .contains("the same shared_secret")
+        .doesNotContain("trusted_networks");
+    Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-------"));
+    String secret = "shared_secret = a secret that is long enough for all\n";
+    for (String settings : List.of(secret, secret + "require_auth = on\n")) {
+      assertThat(restoredWith(settings))
+          .doesNotContain("trusted_networks", "the same shared_secret");
+    }
   }
 
   private List<Path> keptFiles() throws IOException {
@@ -337,7 +376,7 @@ class FreshStartTest {
   @Test
   void restoreWithReplaceKeepsEachOldDataFileAndExitWhenDoneStartsNoNode() throws Exception {
     String backup = backup().toString();
-    configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
+    configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:2:2\n");
     aNodeOfThree();
     byte[] before = bytes();
     assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
