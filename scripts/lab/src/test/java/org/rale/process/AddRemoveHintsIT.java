@@ -104,7 +104,10 @@ class AddRemoveHintsIT {
     done(guest, add(guest));
     assertThat(cluster.leader().ask(add(guest))).contains("--rejoin --replace --server HOST:PORT");
     String refusal = refused(cluster.follower(), add(guest));
-    assertThat(refusal).doesNotContain("REMOVE");
+    assertThat(refusal).doesNotContain("REMOVE", "Only if");
+    guest.ask("PUT own key");
+    assertThat(refused(cluster.follower(), add(guest)))
+        .contains("Only if those keys are not needed");
     restartGuest(advice(refusal, "raled --config FILE (.*)"));
     hasJoined(guest);
   }
@@ -173,6 +176,45 @@ class AddRemoveHintsIT {
     Until.holds("it is offline", () -> leader.ask("LIST").contains("offline"));
     done(leader, advice(refused(leader, add(guest)), "(REMOVE 4) first"));
     done(leader, add(guest));
+    hasJoined(guest);
+  }
+
+  @Test
+  void nodeWithAMembersIdJoinsUnderTheSuggestedOneAndNoMemberIsRemoved() throws Exception {
+    Daemon leader = cluster.leader();
+    Host other = new Host("127.0.0.4", Host.LOOPBACK.entry());
+    try (Daemon copy = new Daemon(home.resolve("copy"), 2, other).start()) {
+      String refusal = refused(leader, "ADD " + copy.config());
+      assertThat(refusal).doesNotContain("REMOVE", "MOVE");
+      copy.kill9();
+      assertThat(refused(leader, "ADD --node-name other " + copy.config())).doesNotContain("MOVE");
+      String id = advice(refusal, "node_id, such as (\\d+), and an empty data directory");
+      Files.move(copy.data(), home.resolve("emptied"));
+      copy.set("node_id", id).launch();
+      Until.holds("it runs", () -> copy.says("state", "no_cluster"));
+      done(leader, "ADD " + copy.config());
+      Until.holds("it has the data", () -> copy.ask("GET k LOCAL").equals("OK: v"));
+      assertThat(leader.status()).containsEntry("voters_online", "4");
+    }
+  }
+
+  @Test
+  void repeatedAddUnderAWrongNameAdvisesNoRemove() throws Exception {
+    assertThat(done(cluster.leader(), add(cluster.node(2)).replace("node2", "typo")))
+        .contains("changed nothing")
+        .doesNotContain("REMOVE");
+  }
+
+  @Test
+  void nodeThatAnotherClusterHasRemovedJoinsByFollowingTheHint() throws Exception {
+    try (Daemon other = new Daemon(home, 5).start()) {
+      done(other, add(other));
+      done(other, add(guest));
+      done(other, "REMOVE 4");
+      Until.holds("it knows", () -> guest.says("state", "removed"));
+    }
+    restartGuest(
+        advice(refused(cluster.leader(), add(guest)), "with raled (--rejoin .* HOST:PORT)"));
     hasJoined(guest);
   }
 

@@ -143,6 +143,73 @@ class SetupHintsIT {
   }
 
   @Test
+  void S_22_emptiedMemberIsSentBackToItsClusterAndFoundsNoSecondOne() throws Exception {
+    machines.done("a", INIT);
+    machines.done("b", join(2));
+    machines.done("c", join(3));
+    machines.done("a", "PUT k v");
+
+    // First the data is lost, and raled is started again. Then the whole volume is lost.
+    machines.kill("a");
+    Files.delete(machines.file("a", "data/cluster.db"));
+    machines.raled("a", "--daemon");
+    assertThat(machines.refused("a", INIT)).contains("still call").doesNotContain("away");
+    machines.kill("a");
+    moveAway(machines.file("a", ""));
+    String refusal = machines.refused("a", INIT);
+    assertThat(refusal).contains("still call").doesNotContain("away");
+    assertThat(machines.file("a", "")).doesNotExist();
+
+    String join = advice(refusal, "ralectrl (JOIN - .*) <<<'TOKEN'");
+    machines.done("a", join.replace("JOIN -", "JOIN " + machines.token("b")));
+    assertThat(machines.ask("a", "GET k")).isEqualTo("OK: v");
+    assertThat(machines.ask("a", "STATUS")).contains("voters_online=3");
+
+    // The former id with a member's address: that member must not be told to discard its files.
+    Machines.PortPair ports = machines.ports("b");
+    assertThat(machines.refused("a", "ADD 1 b 127.0.1.2 " + ports.rale() + " " + ports.dstore()))
+        .doesNotContain("away");
+  }
+
+  @Test
+  void singleNodeThatHasLostItsVolumeStartsFromScratchAsAdvised() throws Exception {
+    machines.done("a", INIT);
+    machines.kill("a");
+    Files.delete(machines.file("a", "data/cluster.db"));
+    machines.raled("a", "--daemon");
+    assertThat(machines.refused("a", INIT)).contains("from scratch");
+    machines.kill("a");
+    moveAway(machines.file("a", ""));
+    startOver("a", machines.refused("a", INIT));
+    machines.done("a", INIT);
+  }
+
+  @Test
+  void replacementThatIsInterruptedAfterItHasJoinedAdvisesOnlyTheRotation() throws Exception {
+    machines.done("a", INIT);
+    machines.done("b", join(2));
+    machines.done("c", join(3));
+    machines.kill("c");
+    Machines.PortPair ports = machines.ports("d");
+    String command =
+        "--config=%s --timeout=120 %s --name=d --replace=c --rale-port=%d --dstore-port=%d"
+            .formatted(machines.config("d"), join(4), ports.rale(), ports.dstore());
+    ProcessBuilder builder = new ProcessBuilder(Cli.RALECTRL.toString()).redirectErrorStream(true);
+    builder.command().addAll(List.of(command.split(" ")));
+    SmallJvm.environment(builder);
+    Process process = builder.start();
+    assertThat(process.inputReader().readLine()).contains("has joined in place of c");
+    // Process.destroy would close the output.
+    process.toHandle().destroy();
+
+    String rest = String.join("\n", process.inputReader().lines().toList());
+    assertThat(rest).doesNotContain("one voter short");
+    String rotate = advice(rest, "run: ralectrl (ROTATE .*)");
+    Until.holds("the rotation", () -> machines.run("d", rotate).exitCode() == 0);
+    assertThat(machines.ask("d", "STATUS")).contains("voters_online=3", "cluster_keys=current");
+  }
+
+  @Test
   void moveOfSupervisedNodeSucceedsAfterTheSuggestedManualRestart() throws Exception {
     try (Daemon node = new Daemon(directory, 1).set("bind_ip", "0.0.0.0").launch()) {
       Until.holds("a cluster", () -> node.ask("ADD " + node.words()).startsWith("OK"));
