@@ -168,7 +168,7 @@ final class HeapLimitTest {
     assertThat(reportsTo(2))
         .containsExactly(
             new PeerMessage.Capacities(
-                List.of(new Capacity(1, 101, 128 << 20, 20_295, 10_000), SMALL_THREE)));
+                List.of(new Capacity(1, 101, 128 << 20, 21_648, 10_000), SMALL_THREE)));
   }
 
   @Test
