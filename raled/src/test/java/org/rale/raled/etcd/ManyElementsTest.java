@@ -140,6 +140,13 @@ class ManyElementsTest extends LiveNodeFixture {
     assertThat(answers.split("HTTP/1.1 400")).hasSize(7);
   }
 
+  @Test
+  void jsonStreamOfManyRequestsGetsEveryAnswer() throws Exception {
+    String refused = "{\"create_request\":{\"watch_id\":-1}}";
+    assertThat(node.server.post("/v3/watch", refused.repeat(1_000)).split("duplicate watch ID"))
+        .hasSize(1_001);
+  }
+
   /** Clients of etcd 3.7 fall back to Range after this code. */
   @Test
   void rangeStreamIsUnimplemented() {

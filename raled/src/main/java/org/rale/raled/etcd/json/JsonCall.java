@@ -41,6 +41,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
           "etcdserverpb.Auth/Authenticate",
           "v3electionpb.Election/Leader");
 
+  /** One body may hold thousands of requests, and each answer is a write to the socket. */
+  private static final int REQUESTS_PER_TURN = 64;
+
   private final MethodDescriptor<Q, A> method;
   private final HttpResponder out;
   private final ServerCallHandler<Q, A> handler;
@@ -49,6 +52,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
   private @Nullable A onlyAnswer;
   private long heldBytes;
   private int wanted;
+  private boolean scheduled;
   private boolean halfClosed;
   private boolean closed;
   private boolean cancelled;
@@ -97,7 +101,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
       return;
     }
     boolean streams = !method.getType().clientSendsOneMessage();
-    while (wanted > 0 && !requests.isEmpty() && (!streams || out.isWritable())) {
+    for (int turn = 0;
+        wanted > 0 && !requests.isEmpty() && (!streams || out.isWritable());
+        turn++) {
+      if (turn == REQUESTS_PER_TURN) {
+        deliverLater();
+        return;
+      }
       wanted--;
       service.onMessage(requests.remove());
     }
@@ -113,8 +123,19 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
   @Override
   public void request(int count) {
     wanted += count;
-    if (service != null && !requests.isEmpty()) {
-      out.session().execute(this::deliver);
+    deliverLater();
+  }
+
+  /** The caller may be the service, and other connections need their turns. */
+  private void deliverLater() {
+    if (service != null && !requests.isEmpty() && !scheduled) {
+      scheduled = true;
+      out.session()
+          .loop()
+          .executeNextRound(() -> {
+            scheduled = false;
+            deliver();
+          });
     }
   }
 
@@ -186,8 +207,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements HttpResponder.Lis
   public void writable() {
     if (service != null && !closed && !cancelled) {
       service.onReady();
-      // Later, because the service may be writing an answer.
-      request(0);
+      deliverLater();
     }
   }
 
