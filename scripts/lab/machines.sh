@@ -140,9 +140,10 @@ lab_full() {
 }
 lab_room() { mount -o remount,size=4g "$lab_work/n$1/pg"; }
 
+# lab_raled NODE [OPTION...]
 lab_raled() {
   (RALE_JAVA_OPTS=-Xmx$lab_heap lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf" \
-    --pid-file "$lab_work/n$1/raled.pid") >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
+    --pid-file "$lab_work/n$1/raled.pid" "${@:2}") >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
   raled_pid[$1]=$!
   disown
 }

@@ -6,6 +6,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/../machines.sh"
 # Patroni takes no less.
 lab_ttl=20
+lab_loop_wait=2
+lab_retry_timeout=5
 # yes: what stands in for /dev/watchdog is the named pipe nN/watchdog.
 lab_watchdog=no
 # They would be over the files.
@@ -43,8 +45,8 @@ restapi:
 bootstrap:
   dcs:
     ttl: $lab_ttl
-    loop_wait: 2
-    retry_timeout: 5
+    loop_wait: $lab_loop_wait
+    retry_timeout: $lab_retry_timeout
     synchronous_mode: $synchronous
     postgresql:
       use_pg_rewind: true

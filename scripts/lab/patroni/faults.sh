@@ -79,9 +79,66 @@ links_cut() {
 }
 links_heal() { ip netns exec "$lab_hub-$1" nft delete table inet cut; }
 
+# switched [OPTION...]
 switched() {
-  lab_ctl "$hurt" switchover --leader "pg-$hurt" --force lab >"$lab_work/switched" 2>&1
+  lab_ctl "$hurt" switchover --leader "pg-$hurt" "$@" --force lab >"$lab_work/switched" 2>&1
   grep -q 'Successfully switched over' "$lab_work/switched" || { cat "$lab_work/switched"; return 1; }
+}
+
+leads() { settled && ((who == $1)); }
+
+# nosync NODE true|false: whether that standby declines to be the synchronous one.
+nosync() {
+  sed -i '/^tags:/d' "$lab_work/n$1/patroni.yml"
+  echo "tags: {nosync: $2}" >>"$lab_work/n$1/patroni.yml"
+  kill -HUP "${agent_pid[$1]}"
+}
+
+# switch_to NODE: makes that standby the synchronous one, and then the primary.
+switch_to() {
+  local other=$((6 - who - $1))
+  hurt=$who
+  nosync "$other" true
+  [[ $lab_sync == off ]] || within_s 90 lab_synchronous "$1" || { echo "n$1 does not become synchronous"; return 1; }
+  within_s 30 switched --candidate "pg-$1" || return 1
+  nosync "$other" false
+  within_s 120 leads "$1"
+}
+
+# store NODE PROGRAM ARGUMENT...: runs raled or ralectrl with the configuration of that node.
+store() {
+  (RALE_JAVA_OPTS=-Xmx$lab_heap lab_as "$1" "$lab_root/scripts/$2" --config "$lab_work/n$1/raled.conf" "${@:3}")
+}
+
+has_ended() { ! kill -0 "$1" 2>/dev/null; }
+
+has_no_primary() {
+  local n
+  for n in 1 2 3; do [[ $(lab_sql "$n" 'select pg_is_in_recovery()') == t ]] || return 1; done
+}
+
+# restore_store FAULT: restores a backup whose leader and synchronous standby are both standbys by then.
+restore_store() {
+  local n backup=$lab_work/n1/backup$round next=$((who % 3 + 1))
+  ! lab_synchronous "$next" || next=$((next % 3 + 1))
+  store 1 ralectrl --timeout 60 BACKUP "$backup" && switch_to "$next" || return 1
+  hurt=$who
+  kill -KILL "${raled_pid[@]}"
+  for n in 1 2 3; do within_s 30 has_ended "${raled_pid[n]}" || return 1; done
+  [[ $1 != *-late ]] || within_s $((lab_ttl * 3)) has_no_primary || { echo 'a primary goes on without raled'; return 1; }
+  # In one start, so that the primary outlasts it.
+  lab_raled 1 --restore "$backup" --replace
+  machine_up 1
+  store 1 ralectrl --timeout 60 STATUS --wait || return 1
+  # While a node rejoins, the store may have no majority. So the servers first get two loops with the restored keys.
+  sleep $((2 * lab_loop_wait))
+  for n in 2 3; do
+    store "$n" raled --pid-file "$lab_work/n$n/raled.pid" --rejoin --replace --exit-when-done \
+      --server "${lab_host[1]}:$((lab_base + 11))" || return 1
+    machine_up "$n"
+  done
+  # Until the restored leases have ended, a key of the backup could still mislead a server.
+  sleep "$lab_ttl"
 }
 
 # do_fault FAULT: to the node $hurt, for $long seconds, until all is as before.
@@ -122,6 +179,7 @@ do_fault() {
       ;;
     # It may be refused while Patroni is busy with the end of the last fault.
     switchover) within_s 30 switched ;;
+    restore-*) restore_store "$what" ;;
   esac || return 1
   [[ $what == switchover || $what == slow-raled ]] || sleep "$long"
   case $what in
