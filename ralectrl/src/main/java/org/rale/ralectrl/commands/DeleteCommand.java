@@ -3,7 +3,6 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.rale.agentkeys.SharedConfiguration;
 import org.rale.bytes.Bytes;
 import org.rale.client.connection.ClusterClient;
 import org.rale.client.connection.RangePages;
@@ -20,7 +19,6 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
-import org.rale.dstore.TxnOp;
 import org.rale.ralectrl.keys.AgentKeys;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -82,9 +80,7 @@ final class DeleteCommand implements Subcommand {
     List<ServerAddress> servers = context.servers();
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
     ClusterClient client = new ClusterClient(servers, context.access(), timeout);
-    if (force) {
-      requireRightToConfiguration(prefix, client);
-    } else {
+    if (!force) {
       try (RangePages pages = new RangePages(servers, context.access(), timeout)) {
         refuseAgentKeys(prefix, pages);
       }
@@ -107,20 +103,6 @@ final class DeleteCommand implements Subcommand {
           "the prefix covers keys of rale-pg, such as " + Quoted.of(found),
           List.of("Without them, a stale server could be promoted. Nothing was deleted."),
           "Use a longer prefix, or --force if that cluster no longer exists.");
-    }
-  }
-
-  /**
-   * Only administrators may delete a key of the shared configuration, but a server does not hold a
-   * wider range to that. So this names such a key in a step that never runs.
-   */
-  private static void requireRightToConfiguration(Bytes prefix, ClusterClient client)
-      throws Failure {
-    Bytes root = Bytes.utf8(SharedConfiguration.ROOT);
-    if (root.startsWith(prefix)) {
-      List<TxnOp> never = List.of(new TxnOp.Delete(root));
-      client.ask(
-          new Request.Change(new StoreCommand.Txn(Origin.NONE, List.of(), List.of(), never)));
     }
   }
 

@@ -8,6 +8,7 @@ import org.rale.access.Need;
 import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.StoreCommand;
 import org.rale.raled.io.RequestHandler;
 import org.rale.replica.requests.PendingReads;
 import org.rale.request.AccessRight.Kind;
@@ -112,6 +113,12 @@ public record Authorizer(Access access) {
       revoke(caller, client, ofLease.lease(), node, request, timeoutMs, reply);
     } else if (required && request instanceof Request.LeaseTime) {
       node.submit(request, timeoutMs, response -> allowed.accept(readable(caller, response)));
+    } else if (required
+        && hidden instanceof Request.Change change
+        && change.command() instanceof StoreCommand.NestedTxn nested
+        && ConfigurationGuard.touched(need) instanceof KeyRange touched
+        && Permissions.refusal(caller, new Need.Admin(), access.users()) != null) {
+      ConfigurationGuard.submit(caller, nested, touched, node, timeoutMs, reply);
     } else {
       pass(node, request, hidden, timeoutMs, allowed);
     }

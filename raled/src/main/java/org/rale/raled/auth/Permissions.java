@@ -7,8 +7,6 @@ import org.rale.access.Need;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 import org.rale.access.Users.User;
-import org.rale.agentkeys.SharedConfiguration;
-import org.rale.bytes.Bytes;
 import org.rale.request.AccessRight.Kind;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
@@ -34,9 +32,6 @@ public final class Permissions {
           "etcdserverpb.Cluster/MemberList",
           "etcdserverpb.Lease/LeaseKeepAlive",
           "etcdserverpb.Watch/Watch");
-
-  /** These keys make PostgreSQL run programs, so a right to write all keys is not enough. */
-  private static final Bytes SHARED_CONFIGURATION = Bytes.utf8(SharedConfiguration.ROOT);
 
   private Permissions() {}
 
@@ -86,7 +81,9 @@ public final class Permissions {
   private static @Nullable Failed refusal(User user, Need need, Users users) {
     if (need instanceof Need.Keys keys) {
       for (Need.Part part : keys.parts()) {
-        if (part.kind() == Kind.WRITE && part.range().from().startsWith(SHARED_CONFIGURATION)) {
+        // ConfigurationGuard judges a range that begins before these keys.
+        if (part.kind() == Kind.WRITE
+            && ConfigurationGuard.PROTECTED.contains(part.range().from())) {
           return refusal(user, new Need.Admin(), users);
         }
         if (!users.allows(user, part.kind(), part.range())) {

@@ -114,6 +114,31 @@ final class AccessTest {
   }
 
   @Test
+  void widerDeletionIsRefusedOnlyIfItCoversPgConfigKeys() throws Exception {
+    done("ROLE GRANT app READWRITE");
+    Client bob = node.client("bob", "b1");
+    String delete = "{\"command\":\"DELETE\",\"prefix\":\"pg\"}";
+    succeeds(bob, "PUT pg-config x", "PUT pg-config0 x");
+    assertThat(bob.ask(delete)).contains("\"deleted\":2");
+
+    done("PUT pg-config/main/backup policy");
+    succeeds(bob, "PUT pg/own x");
+    assertThat(bob.ask(delete)).contains("FORBIDDEN", "may not delete the keys below pg-config/");
+    succeeds(bob, "GET pg-config/main/backup", "GET pg/own");
+    assertThat(node.client("alice", "a1").ask(delete)).contains("\"deleted\":2");
+  }
+
+  @Test
+  void userMayNotRevokeTheLeaseOfAPgConfigKey() throws Exception {
+    done("ROLE GRANT app READWRITE");
+    Client bob = node.client("bob", "b1");
+    String lease = bob.ask("LEASE GRANT 600").substring("OK: ".length());
+    done("LEASE PUT " + lease + " pg-config/main/proposal x");
+    isRefused(bob, "LEASE REVOKE " + lease, "user bob is not an administrator");
+    done("GET pg-config/main/proposal");
+  }
+
+  @Test
   void joinTokenRequiresAnAdministratorAndJoinRequiresTls() throws Exception {
     isRefused(node.client("bob", "b1"), "TOKEN 60", "user bob is not an administrator");
     assertThat(

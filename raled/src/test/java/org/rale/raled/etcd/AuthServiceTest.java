@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.StoreLimits;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.CheapHashes;
@@ -43,6 +44,7 @@ import org.rale.raled.etcd.proto.AuthUserRequest;
 import org.rale.raled.etcd.proto.AuthUserRevokeRoleRequest;
 import org.rale.raled.etcd.proto.AuthenticateRequest;
 import org.rale.raled.etcd.proto.ClusterGrpc;
+import org.rale.raled.etcd.proto.DeleteRangeRequest;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrantRequest;
 import org.rale.raled.etcd.proto.LeaseGrpc;
@@ -51,7 +53,10 @@ import org.rale.raled.etcd.proto.MemberListRequest;
 import org.rale.raled.etcd.proto.Permission;
 import org.rale.raled.etcd.proto.PutRequest;
 import org.rale.raled.etcd.proto.RangeRequest;
+import org.rale.raled.etcd.proto.RequestOp;
 import org.rale.raled.etcd.proto.SnapshotRequest;
+import org.rale.raled.etcd.proto.TxnRequest;
+import org.rale.raled.etcd.proto.TxnResponse;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchGrpc;
 import org.rale.raled.etcd.proto.WatchRequest;
@@ -138,6 +143,68 @@ class AuthServiceTest {
   private static void range(Channel channel, String from, String end) {
     KVGrpc.newBlockingStub(channel)
         .range(RangeRequest.newBuilder().setKey(text(from)).setRangeEnd(text(end)).build());
+  }
+
+  @Test
+  void userDeletesNoPgConfigKeyWithAnyRange() {
+    admin.roleGrantPermission(
+        AuthRoleGrantPermissionRequest.newBuilder()
+            .setName("app")
+            .setPerm(
+                Permission.newBuilder()
+                    .setPermType(Permission.Type.READWRITE)
+                    .setKey(text("\0"))
+                    .setRangeEnd(text("\0")))
+            .build());
+    Channel root = as("root", "r1");
+    KVGrpc.KVBlockingStub bob = KVGrpc.newBlockingStub(as("bob", "b1"));
+    put(root, "a");
+    assertThat(bob.deleteRange(deletion("\0", "\0").setPrevKv(true).build()).getPrevKvsCount())
+        .isEqualTo(1);
+
+    put(root, "a");
+    put(root, "pg-config/main/current");
+    TxnRequest narrow = txn(deletion("a", "pg-config/b"));
+    TxnRequest wide = txn(deletion("b", "q"));
+    TxnRequest deepest = wide;
+    for (int depth = 1; depth < StoreLimits.MAX_NESTED_DEPTH; depth++) {
+      deepest = TxnRequest.newBuilder().addSuccess(step(deepest)).build();
+    }
+    for (TxnRequest refused :
+        List.of(
+            txn(deletion("\0", "\0")),
+            txn(deletion("a", "pg-config/main/current\0")),
+            narrow.toBuilder().addSuccess(step(wide)).build(),
+            wide.toBuilder().addFailure(step(narrow)).build(),
+            narrow.toBuilder().addFailure(step(wide)).build(),
+            deepest)) {
+      fails(() -> bob.txn(refused), Status.Code.PERMISSION_DENIED, "etcdserver: permission denied");
+    }
+    fails(
+        () -> bob.deleteRange(deletion("\0", "\0").build()),
+        Status.Code.PERMISSION_DENIED,
+        "etcdserver: permission denied");
+
+    RequestOp.Builder readAll =
+        RequestOp.newBuilder()
+            .setRequestRange(RangeRequest.newBuilder().setKey(text("\0")).setRangeEnd(text("\0")));
+    TxnResponse done = bob.txn(narrow.toBuilder().addSuccess(readAll).build());
+    assertThat(done.getResponses(0).getResponseDeleteRange().getDeleted()).isEqualTo(1);
+    assertThat(done.getResponses(1).getResponseRange().getCount()).isEqualTo(1);
+  }
+
+  private static DeleteRangeRequest.Builder deletion(String from, String end) {
+    return DeleteRangeRequest.newBuilder().setKey(text(from)).setRangeEnd(text(end));
+  }
+
+  private static TxnRequest txn(DeleteRangeRequest.Builder deletion) {
+    return TxnRequest.newBuilder()
+        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(deletion))
+        .build();
+  }
+
+  private static RequestOp step(TxnRequest nested) {
+    return RequestOp.newBuilder().setRequestTxn(nested).build();
   }
 
   private static void fails(ThrowingCallable call, Status.Code code, String text) {
