@@ -14,9 +14,9 @@ import org.rale.client.syntax.Syntax;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
-import org.rale.ralectrl.setup.SetupProgress;
 import org.rale.ralectrl.setup.SetupProgress.Step;
 import org.rale.request.AccessResponse;
+import org.rale.tls.SigningSecret;
 
 final class InitCommand implements Subcommand {
   @Override
@@ -95,7 +95,7 @@ final class InitCommand implements Subcommand {
     machine.makeDirectories(node.data());
     machine.makeAuthority();
     if (Files.notExists(machine.tls("secret"))) {
-      machine.writeTls("secret", "600", SetupProgress.random().text() + "\n");
+      machine.writeTls("secret", "600", SigningSecret.generate() + "\n");
     }
     setup.configure(node);
   }

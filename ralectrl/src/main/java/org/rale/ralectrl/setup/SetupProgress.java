@@ -83,7 +83,7 @@ public final class SetupProgress implements Closeable {
   }
 
   /** Returns 256 random bits, in hex. */
-  public static Secret random() {
+  private static Secret random() {
     byte[] bytes = new byte[32];
     new SecureRandom().nextBytes(bytes);
     return new Secret(HexFormat.of().formatHex(bytes));

@@ -50,6 +50,7 @@ record OwnAuthorities(TrustFile file, List<X509Certificate> certificates) {
         Files.isReadable(secrets)
             ? Authority.text(secrets)
                 .lines()
+                .filter(line -> !line.strip().startsWith("#"))
                 .filter(line -> !line.isBlank() && line.length() <= SharedSecret.MAX_CHARS)
                 .toList()
             : List.of();

@@ -1,7 +1,6 @@
 package org.rale.raled.security;
 
-import java.security.SecureRandom;
-import java.util.HexFormat;
+import org.rale.tls.SigningSecret;
 
 /**
  * A secret that must not appear in any message, log or metric.
@@ -14,24 +13,20 @@ public record SharedSecret(String text) {
 
   public static final int MAX_CHARS = 1024;
 
-  private static final String ROTATED = "rale2-";
-
   public SharedSecret {
     if (text.isEmpty() || text.length() > MAX_CHARS) {
       throw new IllegalArgumentException("a secret of " + text.length() + " characters");
     }
   }
 
-  /** Returns a new secret for a rotation, which only nodes that know of rotations take part in. */
+  /** Returns a new secret that {@link #isRotated}. */
   public static SharedSecret rotated() {
-    byte[] bytes = new byte[32];
-    new SecureRandom().nextBytes(bytes);
-    return new SharedSecret(ROTATED + HexFormat.of().formatHex(bytes));
+    return new SharedSecret(SigningSecret.generate());
   }
 
-  /** Whether a rotation has made it. Login tokens then depend on it. */
+  /** Returns whether login tokens depend on this secret. */
   public boolean isRotated() {
-    return text.startsWith(ROTATED) && text.substring(ROTATED.length()).matches("[0-9a-f]{64}");
+    return SigningSecret.matches(text);
   }
 
   public boolean canBeGuessed() {

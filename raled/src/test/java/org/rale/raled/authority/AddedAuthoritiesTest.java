@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.security.TestCertificates;
 import org.rale.request.AccessRequest.RotationStep.Keys;
+import org.rale.tls.SigningSecret;
 import org.rale.tls.TrustFile;
 
 /**
@@ -76,6 +77,18 @@ class AddedAuthoritiesTest {
 
     assertThat(trusted()).isEqualTo(own + company + otherCluster);
     tls.certificate("node.crt").verify(tls.certificate("ca.crt").getPublicKey());
+  }
+
+  @Test
+  void commentBesideTheSecretIsNotTakenForAnUnfinishedRotation() throws Exception {
+    String otherCluster =
+        Files.readString(TestCertificates.make(home.resolve("other"), "n=10.0.0.2").file("ca.crt"));
+    setTrusted(trusted() + otherCluster);
+    Files.write(tls.file("secret"), List.of("# From INIT.", SigningSecret.generate()));
+
+    String own = rotate();
+
+    assertThat(trusted()).isEqualTo(own + company + otherCluster);
   }
 
   @Test

@@ -92,6 +92,7 @@ class JoinIT {
 
     String token = done("b", "TOKEN").text("token");
     String secretBefore = Files.readString(directory.resolve("b/tls/secret"));
+    assertThat(secretBefore).as("a secret that signs login tokens").matches("rale2-[0-9a-f]{64}\n");
     assertThat(at("d", "JOIN", token, "--replace=a").err()).contains("is running");
     kill("a");
     ports.put("d", ports.get("a"));
