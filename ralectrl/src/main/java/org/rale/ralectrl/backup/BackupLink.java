@@ -8,15 +8,13 @@ import java.nio.file.Path;
 import org.rale.client.output.Failure;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
+import org.rale.owner.OutputLinks;
 
 /**
  * A symbolic link in the place of a backup that is to be replaced. Renaming the new file to its
  * name would leave the old backup at its target, which may be on a share.
  */
 final class BackupLink {
-  /** As many as Linux follows. */
-  private static final int MAX_LINKS = 40;
-
   private BackupLink() {}
 
   /**
@@ -29,21 +27,13 @@ final class BackupLink {
       return file;
     }
     try {
-      Object caller = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-      Path target = file.toAbsolutePath();
-      for (int links = 0; links < MAX_LINKS && Files.isSymbolicLink(target); links++) {
-        Object owner = Files.getAttribute(target, "unix:uid", NOFOLLOW_LINKS);
-        if (!owner.equals(caller) && !owner.equals(0)) {
-          throw refusal(target, "that belongs to another user");
-        }
-        target = target.resolveSibling(Files.readSymbolicLink(target));
-      }
+      Path target = OutputLinks.target(file);
       if (!Files.isRegularFile(target, NOFOLLOW_LINKS) || !isBackup(target)) {
-        throw refusal(file, "that does not lead to a backup");
+        throw new OutputLinks.RefusedException(file, "does not lead to a backup");
       }
       return target;
     } catch (IOException e) {
-      throw refusal(file, "that cannot be followed (" + e.getMessage() + ")");
+      throw refusal(file, e);
     }
   }
 
@@ -55,9 +45,12 @@ final class BackupLink {
     }
   }
 
-  private static Failure refusal(Path link, String why) {
+  static Failure refusal(Path link, IOException e) {
     return Failure.failed(
-        "\"" + link + "\" is a symbolic link " + why,
+        e instanceof OutputLinks.RefusedException refused
+            ? refused.problem()
+            : "\"%s\" is a symbolic link that cannot be followed (%s)"
+                .formatted(link, e.getMessage()),
         "Specify the file itself, or remove the link.");
   }
 }

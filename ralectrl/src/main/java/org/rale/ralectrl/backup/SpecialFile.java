@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;
 import org.rale.owner.FileErrors;
+import org.rale.owner.OutputLinks;
 import org.rale.owner.Root;
 
 /**
@@ -113,10 +114,13 @@ public final class SpecialFile implements Destination {
     try {
       // Only now, because the owner may have no access to the server.
       Root.dropToWrite(file);
+      OutputLinks.target(file);
       opened = true;
       try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
         return new StreamDestination(new Output(out, out, Output.Format.TEXT)).write(download);
       }
+    } catch (OutputLinks.RefusedException e) {
+      throw BackupLink.refusal(file, e);
     } catch (IOException e) {
       throw Failure.failed(
           "could not write to \"" + file + "\": " + FileErrors.reason(e),

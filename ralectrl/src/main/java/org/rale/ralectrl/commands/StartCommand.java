@@ -16,6 +16,7 @@ import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ParsedArguments;
 import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
+import org.rale.owner.OutputLinks;
 import org.rale.owner.Root;
 import org.rale.proc.CallerEnvironment;
 import org.rale.request.ErrorCode;
@@ -112,6 +113,8 @@ final class StartCommand implements Subcommand {
     }
     Path file = ValueParser.path("--stdout", stdout);
     Root.dropToWrite(file);
+    // This only checks the links, since /dev/stdout may lead to a pipe, which has no path.
+    OutputLinks.target(file);
     return Redirect.appendTo(file.toFile());
   }
 

@@ -27,6 +27,7 @@ import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsContext;
 import org.rale.client.tls.TlsFiles;
+import org.rale.owner.OutputLinks;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.request.ErrorCode;
@@ -67,8 +68,9 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
 
   /** Gets the text on standard input, which is empty if ralectrl was killed meanwhile. */
   private static final String WRITE =
-      "umask 077 && cat >\"$1.new\" && test -s \"$1.new\" && chmod \"$2\" \"$1.new\" && sync"
-          + " \"$1.new\" && mv \"$1.new\" \"$1\" && sync \"${1%/*}/\"";
+      "umask 077 && rm -f \"$1.new\" && dd of=\"$1.new\" conv=excl status=none && test -s"
+          + " \"$1.new\" && chmod \"$2\" \"$1.new\" && sync \"$1.new\" && mv -T \"$1.new\" \"$1\""
+          + " && sync \"${1%/*}/\"";
 
   /**
    * Root becomes postgres or rale if it names a configuration in a directory of that user.
@@ -240,7 +242,9 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
       throws Failure, IOException {
     if (packaged() && Owner.serviceOf(config.resolveSibling("")).isPresent()) {
       String mode = kept == null ? "644" : "--reference=" + config;
-      run(text, "sh", "-c", WRITE, "sh", config.toString(), mode);
+      // The service's user writes, so a link leads nowhere that this user could not write anyway.
+      Path file = Files.isSymbolicLink(config) ? config.toRealPath() : config;
+      run(text, "sh", "-c", WRITE, "sh", file.toString(), mode);
     } else {
       replace(config, text, kept);
     }
@@ -253,7 +257,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
    */
   private static void replace(Path named, String text, @Nullable PosixFileAttributes kept)
       throws IOException {
-    Path file = Files.exists(named) ? named.toRealPath() : named;
+    Path file = OutputLinks.toReplace(named);
     AtomicFile.createDirectories(file.resolveSibling(""));
     AtomicFile.replace(
         file,

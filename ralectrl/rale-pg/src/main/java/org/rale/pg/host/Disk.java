@@ -56,12 +56,16 @@ public final class Disk {
     return Text.number(read(file).split("\n", 2)[0].strip());
   }
 
-  /** Overwrites a file in place, which needs no free space if it has been written before. */
+  /**
+   * Overwrites a file in place, which needs no free space if it has been written before. A symbolic
+   * link is refused.
+   */
   public static void overwrite(Path file, String text) throws IOException {
     DiskStep.announce(DiskStep.Kind.WRITE, file);
     boolean created = !file.toFile().exists();
     try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        FileChannel.open(
+            file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
       overwrite(channel, text);
       if (created) {
         GroupAccess.extendTo(file);

@@ -9,6 +9,7 @@ import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.StoreNodes;
 import org.rale.bytes.Bytes;
 import org.rale.client.output.Failure;
+import org.rale.owner.OutputLinks;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
@@ -56,7 +57,7 @@ final class MemberWatch {
       return false;
     }
     try {
-      Disk.replace(file.path(), MembersFile.text(members));
+      Disk.replace(OutputLinks.toReplace(file.path()), MembersFile.text(members));
     } catch (IOException e) {
       String text = "rale-pg can't update rale_members_file: " + OperationException.of(e).text();
       if (!text.equals(problem)) {

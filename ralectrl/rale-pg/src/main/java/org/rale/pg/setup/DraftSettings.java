@@ -1,5 +1,6 @@
 package org.rale.pg.setup;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.Traits;
 import org.rale.client.output.Failure;
+import org.rale.owner.OutputLinks;
 import org.rale.pg.config.ClusterSettings;
 import org.rale.pg.config.Setting;
 import org.rale.pg.config.Settings;
@@ -369,7 +371,7 @@ final class DraftSettings {
       for (String key : outdated) {
         text = text.replaceAll("(?im)^\\h*" + key + "\\h*=.*", key + " = " + get(key));
       }
-      owner.write(file, text, /* secret= */ false);
+      owner.write(target(owner), text, /* secret= */ false);
       listener.changed("changed the address in " + file + " to " + get("host"));
       if (outdated.contains(ListenAddresses.NAME)) {
         listener.changed("changed listen_addresses to " + get(ListenAddresses.NAME));
@@ -382,8 +384,23 @@ final class DraftSettings {
       if (!Files.isDirectory(Disk.parent(file))) {
         owner.change(Disk.parent(file), "install", "-d", Disk.parent(file).toString());
       }
-      owner.write(file, Account.bytesOf(text.toString()), /* secret= */ false);
+      owner.write(target(owner), Account.bytesOf(text.toString()), /* secret= */ false);
       listener.changed("wrote " + file);
+    }
+  }
+
+  /** Returns the file to replace, which may be behind a symbolic link. */
+  private Path target(Account owner) throws Failure {
+    if (!owner.equals(Account.SELF) && Files.isRegularFile(file)) {
+      // A link gains that user nothing, since the user does the writing.
+      return Disk.real(file);
+    }
+    try {
+      return OutputLinks.toReplace(file);
+    } catch (IOException e) {
+      throw Failure.failed(
+          "could not write %s: %s".formatted(file, e.getMessage()),
+          "Correct that, and run rale-pg setup again.");
     }
   }
 }

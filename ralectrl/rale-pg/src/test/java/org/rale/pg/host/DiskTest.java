@@ -1,6 +1,7 @@
 package org.rale.pg.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,6 +29,15 @@ final class DiskTest {
     root = root.toRealPath();
     file = Files.writeString(Files.createDirectory(root.resolve("one")).resolve("file"), "old");
     other = Files.createDirectory(root.resolve("other"));
+  }
+
+  @Test
+  void nothingIsWrittenThroughALink() throws Exception {
+    Path link = Files.createSymbolicLink(other.resolve("key.new"), file);
+    assertThatThrownBy(() -> Disk.overwrite(link, "new")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> Disk.replace(other.resolve("key"), "new"))
+        .isInstanceOf(IOException.class);
+    assertThat(file).hasContent("old");
   }
 
   @Test
