@@ -117,7 +117,7 @@ class RecoveryHintsIT {
     try (Cluster cluster = Cluster.formed(home)) {
       write(cluster);
       Daemon survivor = cluster.leader();
-      cluster.close();
+      cluster.nodes.forEach(Daemon::close);
       String confirm = advice(raled(survivor, "--force-new-cluster", 2), "give (--confirm \\w+)");
       String done = raled(survivor, "--force-new-cluster --exit-when-done " + confirm, 0);
       assertThat(done).doesNotContain("trusted_networks");
@@ -142,7 +142,7 @@ class RecoveryHintsIT {
       write(cluster.form());
       Daemon first = cluster.node(1);
       Path backup = backUp(first);
-      cluster.close();
+      cluster.nodes.forEach(Daemon::close);
       String replace = advice(raled(first, "--restore " + backup, 2), "add (--replace)");
       String done = raled(first, "--restore " + backup + " --exit-when-done " + replace, 0);
       String rejoin = advice(done, "returns with: raled (.*)");
