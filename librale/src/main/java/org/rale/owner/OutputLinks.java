@@ -18,12 +18,12 @@ public final class OutputLinks {
   private OutputLinks() {}
 
   /** A link that is not followed. */
-  public static final class RefusedException extends IOException {
+  public static final class LinkException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final String problem;
 
-    public RefusedException(Path link, String why) {
+    public LinkException(Path link, String why) {
       problem = "\"%s\" is a symbolic link that %s".formatted(link, why);
     }
 
@@ -41,7 +41,7 @@ public final class OutputLinks {
   /**
    * Returns the path to which the file leads, which need not exist.
    *
-   * @throws RefusedException if a link belongs to neither the caller nor root
+   * @throws LinkException if a link belongs to neither the caller nor root
    */
   public static Path target(Path file) throws IOException {
     Path target = file;
@@ -49,9 +49,9 @@ public final class OutputLinks {
       Object owner = Files.getAttribute(target, "unix:uid", NOFOLLOW_LINKS);
       if (!owner.equals(0)
           && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
-        throw new RefusedException(target, "belongs to another user");
+        throw new LinkException(target, "belongs to another user");
       } else if (links == MAX_LINKS) {
-        throw new RefusedException(file, "leads through too many others");
+        throw new LinkException(file, "leads through too many others");
       }
       target = target.toAbsolutePath().resolveSibling(Files.readSymbolicLink(target));
     }
@@ -64,7 +64,7 @@ public final class OutputLinks {
   public static Path toReplace(Path file) throws IOException {
     Path target = target(file);
     if (Files.isSymbolicLink(file) && !Files.isRegularFile(target, NOFOLLOW_LINKS)) {
-      throw new RefusedException(file, "does not lead to a file");
+      throw new LinkException(file, "does not lead to a file");
     }
     return target;
   }

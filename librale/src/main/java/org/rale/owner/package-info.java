@@ -3,8 +3,8 @@
  * link. {@link org.rale.owner.Owner} finds that user; {@link org.rale.owner.Root} reads such a path
  * safely, and becomes the user before writing. {@link org.rale.owner.FileErrors} says why a file
  * could not be used, and {@link org.rale.owner.Inode} which file a path names. {@link
- * org.rale.owner.CFunction} calls the C library, for all programs. This package is not part of the
- * library's API.
+ * org.rale.owner.OutputLinks} decides which links a write follows. {@link org.rale.owner.CFunction}
+ * calls the C library, for all programs. This package is not part of the library's API.
  *
  * <p>Each command acts as the owner of a particular path:
  *

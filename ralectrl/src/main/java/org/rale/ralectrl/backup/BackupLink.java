@@ -29,7 +29,7 @@ final class BackupLink {
     try {
       Path target = OutputLinks.target(file);
       if (!Files.isRegularFile(target, NOFOLLOW_LINKS) || !isBackup(target)) {
-        throw new OutputLinks.RefusedException(file, "does not lead to a backup");
+        throw new OutputLinks.LinkException(file, "does not lead to a backup");
       }
       return target;
     } catch (IOException e) {
@@ -47,7 +47,7 @@ final class BackupLink {
 
   static Failure refusal(Path link, IOException e) {
     return Failure.failed(
-        e instanceof OutputLinks.RefusedException refused
+        e instanceof OutputLinks.LinkException refused
             ? refused.problem()
             : "\"%s\" is a symbolic link that cannot be followed (%s)"
                 .formatted(link, e.getMessage()),

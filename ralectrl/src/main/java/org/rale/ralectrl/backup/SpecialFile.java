@@ -119,7 +119,7 @@ public final class SpecialFile implements Destination {
       try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
         return new StreamDestination(new Output(out, out, Output.Format.TEXT)).write(download);
       }
-    } catch (OutputLinks.RefusedException e) {
+    } catch (OutputLinks.LinkException e) {
       throw BackupLink.refusal(file, e);
     } catch (IOException e) {
       throw Failure.failed(
