@@ -38,6 +38,7 @@ class ScriptCommandsTest {
         "PUT --ttl 0 k v|invalid value for --ttl",
         "LEASE grant 5 --forever|applies only to keepalive",
         "WATCH --key k true|put -- before a command",
+        "WATCH --missing --key k|applies only to a command",
         "WATCH --key k --|COMMAND is missing",
         "WATCH --key= -- true|the key is empty",
         "WATCH --key k --from 3 -- true|--from does not apply",

@@ -33,6 +33,9 @@ final class WatchCommand implements Subcommand {
       Option.text(
           "NUMBER", "Exit after this many lines or runs; finish the last revision.", "--count");
 
+  private static final Option MISSING =
+      Option.flag("Also run the command when the key is missing or deleted.", "--missing");
+
   private static final String BROKEN_PIPE = "Broken pipe";
 
   @Override
@@ -43,25 +46,26 @@ final class WatchCommand implements Subcommand {
         List.of(
             "ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] [PREFIX]",
             "       ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] --key KEY",
-            "       ralectrl [GLOBAL OPTIONS] WATCH [--count NUMBER] --key KEY -- COMMAND"
-                + " [ARG...]"),
+            "       ralectrl [GLOBAL OPTIONS] WATCH [OPTIONS] --key KEY -- COMMAND [ARG...]"),
         List.of(
             "Prints a line for each change to the keys that begin with the prefix: \"put"
                 + " REVISION KEY VALUE\" or \"delete REVISION KEY\", with keys and values quoted."
                 + " Runs until it is interrupted or its output is closed. Each change is printed"
                 + " once, even after a failover to another server.",
-            "--timeout is how long to keep trying while no server answers. Exit code 5 means"
-                + " that the changes after the revision are no longer available; read the keys"
-                + " again.",
-            "A command runs for the key's present value and for each later one, but not for a"
-                + " deletion. It gets the value on standard input, and RALE_WATCH_KEY and"
-                + " RALE_WATCH_REVISION. Otherwise it inherits what LOCK's command does. Runs never"
+            "--timeout is how long to keep trying while no server can tell what has changed. Exit"
+                + " code 5 means that the changes after the revision are no longer available; read"
+                + " the keys again.",
+            "A command runs for the key's present value and for each later one. It gets the value"
+                + " on standard input, and RALE_WATCH_KEY, RALE_WATCH_REVISION and"
+                + " RALE_WATCH_EVENT. That is put, or with --missing also delete or missing."
+                + " Otherwise it inherits what LOCK's command does. A run ends with its first"
+                + " process, and what that leaves in the background stays. Runs never"
                 + " overlap, and one that fails is only a warning. After a restore, or if changes"
                 + " are no longer available, the command runs with the present value. This form"
                 + " waits for the end of any outage, unless --timeout limits that."),
         new Syntax.Positions(
             "PREFIX | -- COMMAND [ARG...]", "The key prefix (all keys), or the command to run."),
-        List.of(PREFIX, KEY, FROM, COUNT));
+        List.of(PREFIX, KEY, FROM, COUNT, MISSING));
   }
 
   @Override
@@ -79,6 +83,10 @@ final class WatchCommand implements Subcommand {
     if (key != null && arguments.words().contains("--")) {
       runCommand(key, max, arguments, context);
       return;
+    }
+    if (arguments.has(MISSING)) {
+      throw CommandValues.usageError(
+          "WATCH", "--missing applies only to a command: --key KEY -- COMMAND");
     }
     Bytes bytes =
         key != null
@@ -130,7 +138,7 @@ final class WatchCommand implements Subcommand {
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
     try (KeyValues values =
         new KeyValues(context.servers(), context.access(), key, timeout, outage)) {
-      new WatchedRun(values, outage).run(command, runs);
+      new WatchedRun(values, outage, arguments.has(MISSING)).run(command, runs);
     }
   }
 

@@ -30,8 +30,9 @@ final class WatchLeaderCommand implements Subcommand {
             "Prints the current leader, then a line for each change: \"leader ID NAME IP"
                 + " DSTORE_PORT term TERM\" or \"no leader term TERM\". Runs until it is"
                 + " interrupted or its output is closed. The lines show the view of one server, or"
-                + " of the next server if that one fails.",
-            "--timeout is how long to keep trying while no server answers."),
+                + " of another member if that one fails or is cut off.",
+            "--timeout is how long to keep trying while no server answers, or while each has been"
+                + " without a leader for longer than an election takes."),
         null,
         List.of(COUNT));
   }

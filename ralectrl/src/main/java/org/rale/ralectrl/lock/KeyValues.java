@@ -19,16 +19,37 @@ import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
 
 /**
- * The values of one key: the present one, and then each later one. Where the changes are no longer
- * available, as after a restore, it starts over with the present value.
+ * The states of one key: the present one, and then each later one. Where the changes are no longer
+ * available, as after a restore, it starts over with the present state.
  */
 public final class KeyValues implements Closeable {
+  /** How the key came to a state. */
+  enum Event {
+    PUT,
+    DELETE,
+    /** The key did not exist when it was read. */
+    MISSING
+  }
+
+  /**
+   * A state of the key.
+   *
+   * @param value empty unless the event is PUT
+   */
+  record State(Event event, long revision, Bytes value) {
+    static State of(@Nullable Item item, Event absence, long revision) {
+      return item == null
+          ? new State(absence, revision, Bytes.EMPTY)
+          : new State(Event.PUT, item.revision(), item.value());
+    }
+  }
+
   private final List<ServerAddress> servers;
   private final ConnectionSecurity access;
   private final Bytes key;
   private final Duration timeout;
   private final Outage outage;
-  private final Deque<Item> waiting = new ArrayDeque<>();
+  private final Deque<State> waiting = new ArrayDeque<>();
 
   /** Null until the present value has been read. */
   private @Nullable KeyWatcher watch;
@@ -53,8 +74,8 @@ public final class KeyValues implements Closeable {
     return key;
   }
 
-  /** Waits for the next value. */
-  Item next() throws Failure {
+  /** Waits for the next state. */
+  State next() throws Failure {
     while (waiting.isEmpty()) {
       long asked = System.nanoTime();
       try {
@@ -80,18 +101,15 @@ public final class KeyValues implements Closeable {
         present = found.decode().item();
       }
       watch = new KeyWatcher(servers, access, key, cursor.revision(), timeout);
-      if (present != null) {
-        waiting.add(present);
-      }
+      waiting.add(State.of(present, Event.MISSING, cursor.revision()));
     }
   }
 
   private void awaitChanges(KeyWatcher changes) throws Failure {
     try {
       for (KeyChange change : changes.next().changes()) {
-        Item item = change.item();
-        if (item != null && change.key().equals(key)) {
-          waiting.add(item);
+        if (change.key().equals(key)) {
+          waiting.add(State.of(change.item(), Event.DELETE, change.revision()));
         }
       }
     } catch (Failure e) {

@@ -66,7 +66,8 @@ final class ProcessSession {
   }
 
   /**
-   * Starts the command. The caller must call {@link #end} afterwards, even if this fails.
+   * Starts the command. The caller must call {@link #end} or {@link #release} afterwards, even if
+   * this fails.
    *
    * @param variables added to the caller's environment
    * @param ended called by another thread when the first process has ended
@@ -282,6 +283,11 @@ final class ProcessSession {
       throw e.getCause();
     }
     return members;
+  }
+
+  /** Lets the processes that the command has left go on, also after this program has ended. */
+  void release() {
+    guardian.close();
   }
 
   /**

@@ -2,23 +2,23 @@ package org.rale.ralectrl.lock;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.rale.bytes.Bytes;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
-import org.rale.dstore.Item;
 import org.rale.proc.SignalHandlers;
 
-/** Runs a command for each value of a key, one run after the other. */
+/**
+ * Runs a command for each value of a key, one run after the other. A run ends with its first
+ * process, because unlike under LOCK, nothing depends on the end of the others.
+ */
 public final class WatchedRun {
-  /** How often to check for processes that are left after the command's first one has ended. */
-  private static final long CHECK_MS = 100;
-
   private final KeyValues values;
   private final Outage outage;
+  private final boolean missing;
   private final BlockingQueue<LockEvent> events = new LinkedBlockingQueue<>();
 
   /** Whether the main thread takes the events. Otherwise it waits for the server. */
@@ -26,7 +26,11 @@ public final class WatchedRun {
 
   private boolean signalled;
 
-  public WatchedRun(KeyValues values, Outage outage) {
+  /**
+   * @param missing whether the command also runs when the key is missing or deleted
+   */
+  public WatchedRun(KeyValues values, Outage outage, boolean missing) {
+    this.missing = missing;
     this.values = values;
     this.outage = outage;
   }
@@ -43,7 +47,7 @@ public final class WatchedRun {
         signals.on(name, () -> received(name));
       }
       for (long done = 0; runs == 0 || done < runs; done++) {
-        Item value = values.next();
+        KeyValues.State value = next();
         begin();
         int exitCode = runOnce(starter, values.key(), value);
         if (wasSignalled()) {
@@ -60,6 +64,14 @@ public final class WatchedRun {
           "could not run the command: " + e.getMessage(),
           "WATCH needs the commands setsid (util-linux, busybox) and sh.");
     }
+  }
+
+  private KeyValues.State next() throws Failure {
+    KeyValues.State state = values.next();
+    while (!missing && state.event() != KeyValues.Event.PUT) {
+      state = values.next();
+    }
+    return state;
   }
 
   private synchronized void received(String name) {
@@ -80,18 +92,17 @@ public final class WatchedRun {
     return signalled;
   }
 
-  private int runOnce(CommandStarter starter, Bytes key, Item value) throws IOException {
+  private int runOnce(CommandStarter starter, Bytes key, KeyValues.State value) throws IOException {
     ProcessSession command = ProcessSession.withGuardian(starter.reading(value.value()));
     try {
       command.start(
           Map.of(
+              "RALE_WATCH_EVENT", value.event().name().toLowerCase(Locale.ROOT),
               "RALE_WATCH_KEY", key.toText(),
               "RALE_WATCH_REVISION", Long.toString(value.revision())),
           () -> events.add(new LockEvent.Ended()));
-      while (!command.isGone()) {
-        LockEvent event =
-            command.hasEnded() ? events.poll(CHECK_MS, TimeUnit.MILLISECONDS) : events.take();
-        if (event instanceof LockEvent.Signalled signal) {
+      while (!command.hasEnded()) {
+        if (events.take() instanceof LockEvent.Signalled signal) {
           command.forward(signal.name());
         }
       }
@@ -100,7 +111,11 @@ public final class WatchedRun {
     } catch (InterruptedException e) {
       throw new IllegalStateException("unexpected interrupt of the main thread", e);
     } finally {
-      command.end();
+      if (command.hasEnded()) {
+        command.release();
+      } else {
+        command.end();
+      }
     }
   }
 }

@@ -258,7 +258,7 @@ class ScriptCommandsIT {
     start(daemon());
     byte[] binary = random(500_000);
     put("k", binary);
-    // The first run leaves a process in its group, which waits for the test.
+    // The first run waits for the test.
     Files.writeString(
         home.resolve("job"),
         """
@@ -267,7 +267,8 @@ class ScriptCommandsIT {
         cat >first
         [ ! -e seven ] || echo inherited >&7
         echo begun
-        { until [ -e go ]; do sleep 0.05; done; rmdir running; } &
+        until [ -e go ]; do sleep 0.05; done
+        rmdir running
         """);
     String watch = "export MINE=m; ralectrl WATCH --key k --count 3 -- sh job" + descriptor;
     try (Script script = new Script(node, home, watch)) {
@@ -290,6 +291,29 @@ class ScriptCommandsIT {
     assertThat(home.resolve("first")).hasBinaryContent(binary);
     if (!descriptor.isEmpty()) {
       assertThat(home.resolve("seven")).hasContent("inherited");
+    }
+  }
+
+  @Test
+  void watchRunsForAMissingKeyTooAndLeavesBackgroundProcessesAlone() throws Exception {
+    start(daemon());
+    Files.writeString(
+        home.resolve("job"),
+        """
+        { while [ -e job ] && [ ! -e go ]; do sleep 0.05; done; echo "left by $RALE_WATCH_EVENT"; } &
+        echo "$RALE_WATCH_EVENT [$(cat)]"
+        """);
+    String watch = "ralectrl WATCH --missing --key k --count 3 -- sh job";
+    try (Script script = new Script(node, home, watch)) {
+      script.awaitOutput("missing");
+      node.ask("PUT k v");
+      node.ask("DELETE k");
+      assertThat(script.exitCode()).isZero();
+      assertThat(script.output()).isEqualTo("missing []\nput [v]\ndelete []\n");
+      Files.createFile(home.resolve("go"));
+      for (String event : new String[] {"missing", "put", "delete"}) {
+        script.awaitOutput("left by " + event);
+      }
     }
   }
 
