@@ -83,16 +83,22 @@ choose_resting() {
 }
 
 # Prints options that tell org.rale.proc.CallerEnvironment what Java is about to change: the caller's blocked and ignored
-# signals, and its limit on open files. Each is left out if the program that restores it is missing. Call this
-# before any other program, because dash unblocks all signals when it starts one.
+# signals, and its limit on open files if prlimit can restore that. They also tell what env can do to signals: only
+# GNU's unblocks them. Call this before any other program, because dash unblocks all signals when it starts one.
 describe_caller() {
-  for word in $(exec env --default-signal=CHLD grep -E '^Sig(Blk|Ign):' /proc/self/status 2>/dev/null); do
+  # shellcheck disable=SC2013 # a pipe would start a program before grep
+  for word in $(exec grep -E '^Sig(Blk|Ign):' /proc/self/status 2>/dev/null); do
     case $word in
       SigBlk:) printf %s -Drale.caller.blocked= ;;
       SigIgn:) printf %s -Drale.caller.ignored= ;;
       *) echo "$word" ;;
     esac
   done
+  if env --block-signal=QUIT env --default-signal=QUIT grep -q '^SigBlk:.*[0-38-b]$' /proc/self/status 2>/dev/null; then
+    echo -Drale.caller.env=unblock
+  elif env --ignore-signal=13 true 2>/dev/null; then
+    echo -Drale.caller.env=ignore
+  fi
   if command -v prlimit >/dev/null; then
     printf %s -Drale.caller.files=
     # shellcheck disable=SC3045 # POSIX since 2024, and every common sh has it

@@ -100,7 +100,7 @@ final class CommandStarter {
    */
   Process start(Map<String, String> variables) throws IOException {
     Bytes bytes = input;
-    Process process = create(variables, bytes != null);
+    Process process = CallerEnvironment.withSignalMask(() -> create(variables, bytes != null));
     if (bytes != null) {
       Thread feeder = new Thread(() -> feed(process, bytes), "ralectrl-input");
       feeder.setDaemon(true);

@@ -162,6 +162,44 @@ class InheritanceIT {
     assertSame("actual", "variable RALE_LOCK_(NAME|KEY|TOKEN|LEASE)=.*");
   }
 
+  /**
+   * Returns a script whose command has ALRM blocked, USR2 ignored, and finds another env.
+   *
+   * @param option what that env does with --default-signal
+   */
+  private String withOtherEnv(String option) throws Exception {
+    Path bin = Files.createDirectory(work.resolve("bin"));
+    String env = "#!/bin/bash\n[[ $1 != --default-signal* ]] || %s\nexec /usr/bin/env \"$@\"\n";
+    install(Files.writeString(work.resolve("env.txt"), env.formatted(option)), bin.resolve("env"));
+    return "exec env --block-signal=ALRM --ignore-signal=USR2 PATH=%s:$PATH \"$@\"".formatted(bin);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shift, ''", "exit 125, 3<."})
+  void commandHasItsCallersSignalsEvenIfEnvDoesNotUnblock(String option, String descriptor)
+      throws Exception {
+    String script = withOtherEnv(option) + " " + descriptor;
+    List<String> lock = new ArrayList<>(List.of(launcher("checkout", "ralectrl")));
+    lock.addAll(List.of("-s", "127.0.0.1:" + store.dstorePort, "--timeout=60", "LOCK", "a", "--"));
+    lock.addAll(List.of("grep", "^Sig[BI]", "/proc/self/status"));
+
+    assertThat(caller("bash", script, lock).start().waitFor()).isZero();
+
+    assertThat(work.resolve("output")).content().matches("SigBlk:\t0+2000\nSigIgn:\t\\w+0800\n");
+  }
+
+  @Test
+  void hookHasRaledsSignalMaskEvenIfEnvDoesNotUnblock() throws Exception {
+    Daemon node = new Daemon(work, 2);
+    node.set("on_role_change", "'[ -e mask ] || exec grep SigBlk /proc/self/status >mask'");
+    List<String> raled =
+        List.of(launcher("checkout", "raled"), "-c", "" + node.config(), "-p", "pid");
+
+    withRaled(caller("bash", withOtherEnv("shift"), raled), "mask");
+
+    assertThat(work.resolve("mask")).content().matches("SigBlk:\t0+2000\n");
+  }
+
   @ParameterizedTest
   @CsvSource({"exit 7, 7", "kill -TERM $$, 143"})
   void commandWithDescriptorsPassesOnItsExitCode(String command, int code) throws Exception {
