@@ -41,6 +41,7 @@ class RestartScriptTest {
         "ralectrl",
         """
         case $* in
+          '_TRY-JAVA raled.service '*/raled) exec ./trial ;;
           *' LOCK '*) ./acquire || exit; while [ "$1" != -- ]; do shift; done; shift; exec "$@" ;;
           *' GET '*) exec ./lock ;;
           *LIST) printf '%s\\n' 'id name ip' '1 a 10.0.0.1 7400 7401' '2 b 10.0.0.2 7400 7401' '3 c 10.0.0.3 7400 7401' ;;
@@ -50,6 +51,7 @@ class RestartScriptTest {
         """);
     script("lock", "exit 4");
     script("acquire", "true");
+    script("trial", "true");
     for (int id = 1; id <= 3; id++) {
       node(id, WELL);
     }
@@ -130,6 +132,12 @@ class RestartScriptTest {
   void mistakeInTheConfigurationPreventsTheRestart() throws Exception {
     script("raled", "echo 'error: other users can read or write raled.conf'; exit 2");
     assertRefused("other users can read or write raled.conf");
+  }
+
+  @Test
+  void optionThatJavaRefusesPreventsTheRestart() throws Exception {
+    script("trial", "echo 'Unrecognized VM option' >&2; exit 1");
+    assertRefused("Unrecognized VM option");
   }
 
   @Test

@@ -37,7 +37,8 @@ public final class JavaOptions {
           "-XX:ArchiveClassesAtExit",
           "-XX:DumpLoadedClassList");
 
-  private static final List<String> FILES = List.of("@", "-XX:VMOptionsFile=", "-XX:Flags=");
+  /** How the options begin that name a file of options. */
+  static final List<String> FILES = List.of("@", "-XX:VMOptionsFile=", "-XX:Flags=");
 
   private JavaOptions() {}
 

@@ -88,6 +88,7 @@ public final class Catalog {
       case "BENCH" -> new BenchCommand();
       case "DB" -> new DbCommand();
       case "HELP" -> new HelpCommand();
+      case "_TRY-JAVA" -> new TryJavaCommand();
       default -> null;
     };
   }
