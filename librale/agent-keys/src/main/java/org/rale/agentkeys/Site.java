@@ -138,6 +138,15 @@ public record Site(
         && pairing.ownsTimeline(timeline);
   }
 
+  /**
+   * Returns whether this site has begun the timeline since its last promotion, and still writes.
+   */
+  public boolean hasBegun(long timeline) {
+    return state.writes()
+        && timeline > Math.max(demotedOn, pairing.timeline())
+        && pairing.ownsTimeline(timeline);
+  }
+
   public boolean isNewerThan(Site other) {
     return state.number() != other.state.number()
         ? state.number() > other.state.number()

@@ -3,6 +3,8 @@ package org.rale.pg.rules;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.ChangeCause;
@@ -278,12 +280,15 @@ final class Restoring implements AgentRole {
     ClusterState cluster = seen.cluster();
     Set<String> silent = silentServers(seen);
     Position needed = Position.ZERO;
+    Predicate<Position> counts = ofThisHistory(seen);
     for (KnownServer server : cluster.servers()) {
-      needed = later(needed, server.acknowledged());
+      if (counts.test(server.acknowledged())) {
+        needed = later(needed, server.acknowledged());
+      }
     }
     AgentReport best = null;
     for (AgentReport member : cluster.members()) {
-      if (member.revoked() != revision(seen)) {
+      if (member.revoked() != revision(seen) || !counts.test(replayed(member))) {
         continue;
       }
       needed = later(needed, replayed(member));
@@ -326,6 +331,23 @@ final class Restoring implements AgentRole {
           ProblemCode.WAITING_FOR_OTHER_SERVER,
           best.name() + " has at least as much WAL, and takes precedence");
     }
+  }
+
+  /**
+   * Returns which positions can be compared. A standby that has missed this site's promotion may
+   * have followed the other site to a higher timeline, which lacks the commits made here since.
+   */
+  private static Predicate<Position> ofThisHistory(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    Site site = cluster.site();
+    long begun =
+        Stream.concat(
+                cluster.members().stream().map(AgentReport::timeline),
+                cluster.servers().stream().map(server -> server.acknowledged().timeline()))
+            .filter(site::hasBegun)
+            .min(Long::compare)
+            .orElse(Long.MAX_VALUE);
+    return position -> position.timeline() < begun || site.hasBegun(position.timeline());
   }
 
   private static Position replayed(AgentReport member) {
