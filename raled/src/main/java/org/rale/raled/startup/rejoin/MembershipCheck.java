@@ -202,7 +202,7 @@ record MembershipCheck(
   private long incarnationToRemove(NodeInfo known) throws IOException {
     if (known.online()) {
       throw new NotAgreedException(
-          Obstacle.ID_ONLINE,
+          known.lost() ? Obstacle.NOT_YET_MISSED : Obstacle.ID_ONLINE,
           "node "
               + known.id()
               + " is online there: another process runs under this id, or the cluster has not yet"

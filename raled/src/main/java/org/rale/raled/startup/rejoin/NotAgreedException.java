@@ -9,6 +9,8 @@ import org.rale.request.Response.Failed;
 final class NotAgreedException extends IOException {
   /** The kinds of obstacle. Of those at several servers, the first decides the hint. */
   enum Obstacle {
+    /** The leader ignores this node's data, but has not noticed yet that the node has stopped. */
+    NOT_YET_MISSED,
     /** The cluster hears a node with this node's id. */
     ID_ONLINE,
     /** The member does not trust this machine's address. */

@@ -248,8 +248,7 @@ public final class Rejoin {
 
   private MembershipCheck.Verdict askUntilAgreed(MembershipCheck agreement, LocalData own)
       throws IOException, StartException {
-    Duration time = mayStartAlone(own) ? timeouts.healthy() : timeouts.normal();
-    long end = System.nanoTime() + time.toNanos();
+    long began = System.nanoTime();
     String lastReason = "";
     while (true) {
       try {
@@ -264,7 +263,8 @@ public final class Rejoin {
           throw new StartException(
               ExitCode.OK, "stopped while asking the cluster; cluster.db is unchanged");
         }
-        if (System.nanoTime() >= end) {
+        Duration time = mayStartAlone(own, e) ? timeouts.healthy() : timeouts.normal();
+        if (System.nanoTime() - began >= time.toNanos()) {
           throw e;
         }
       }
@@ -280,14 +280,17 @@ public final class Rejoin {
   }
 
   /** After a restore, two nodes that started with their files would revive the old cluster. */
-  private boolean mayStartAlone(LocalData own) {
-    return own.isIntact() && own.inCluster() && !anyCluster;
+  private boolean mayStartAlone(LocalData own, IOException failure) {
+    return own.isIntact()
+        && own.inCluster()
+        && !anyCluster
+        && Obstacle.of(failure) != Obstacle.NOT_YET_MISSED;
   }
 
   private boolean startWithoutAgreement(
       LocalData own, Optional<RejoinNote> note, IOException failure) throws StartException {
     String reason = failure.getMessage();
-    if (mayStartAlone(own)) {
+    if (mayStartAlone(own, failure)) {
       log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
       return false;
     }
@@ -303,6 +306,7 @@ public final class Rejoin {
    */
   private static String remedy(Obstacle obstacle, boolean mayBeFirstStart) {
     return switch (obstacle) {
+      case NOT_YET_MISSED -> "Repeat the command when LIST shows this node offline";
       case ID_ONLINE ->
           "If this node has just stopped, repeat the command. Otherwise keep that member, and give"
               + " this node an unused node_id";

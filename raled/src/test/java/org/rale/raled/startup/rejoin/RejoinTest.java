@@ -270,6 +270,12 @@ class RejoinTest {
   }
 
   @Test
+  void S_06_staleFileIsNotTakenForRepairedWhileTheLeaderStillHearsTheNode() throws Exception {
+    leader.member(3, makeMember(), "follower", true, true);
+    refused(rejoin(), ExitCode.FAILED, "when LIST shows this node offline");
+  }
+
+  @Test
   void onlineMemberWithTheSameIdIsNotRemoved() throws Exception {
     makeMember();
     leader.member(3, 77, "follower", true, false);
