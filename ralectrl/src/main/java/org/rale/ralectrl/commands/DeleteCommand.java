@@ -102,7 +102,9 @@ final class DeleteCommand implements Subcommand {
           ErrorCode.FORBIDDEN,
           "the prefix covers keys of rale-pg, such as " + Quoted.of(found),
           List.of("Without them, a stale server could be promoted. Nothing was deleted."),
-          "Use a longer prefix, or --force if that cluster no longer exists.");
+          AgentKeys.areInUse(prefix, pages)
+              ? "Use a longer prefix. Agents that use these keys are still running."
+              : "Use a longer prefix, or --force if that cluster no longer exists.");
     }
   }
 

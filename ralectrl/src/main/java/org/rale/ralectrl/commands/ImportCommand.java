@@ -19,6 +19,7 @@ import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
 import org.rale.proc.SignalHandlers;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.keys.AgentKeys;
 import org.rale.ralectrl.keys.ExportFile;
 import org.rale.ralectrl.keys.Import;
 import org.rale.ralectrl.keys.TemporaryFile;
@@ -67,7 +68,7 @@ final class ImportCommand implements Subcommand {
       Import job = new Import(client, pages, arguments.has(OVERWRITE), arguments.has(FORCE));
       SignalHandlers.ENDING.forEach(
           (name, number) -> signals.on(name, () -> job.interrupt(number)));
-      report(job.run(file), context.output());
+      report(job.run(file), pages, context.output());
     }
   }
 
@@ -78,7 +79,8 @@ final class ImportCommand implements Subcommand {
         : ExportFile.open(ValueParser.path("FILE", name), directory);
   }
 
-  private static void report(Import.Result result, Output output) throws Failure, IOException {
+  private static void report(Import.Result result, RangePages pages, Output output)
+      throws Failure, IOException {
     int kept = result.kept().count() + result.locks().count();
     int forAgents = result.ofAgents().count() + result.intruding().count();
     if (output.isJson()) {
@@ -105,12 +107,16 @@ final class ImportCommand implements Subcommand {
       output.warning("the file has only the first keys of its listing, which had a --limit");
     }
     int all = kept + result.intruding().count();
+    boolean inUse =
+        result.intruding().count() > 0 && AgentKeys.isInUse(result.intruding().first(), pages);
     requireNone(
         result.intruding(),
         all,
         "left out %s below the prefix of a cluster that rale-pg has in this store",
-        "Give the keys other names in the file. Use --force only if that cluster no longer"
-            + " exists.");
+        "Give the keys other names in the file. "
+            + (inUse
+                ? "That cluster's agents are still running."
+                : "Use --force only if that cluster no longer exists."));
     requireNone(
         result.kept(),
         all,

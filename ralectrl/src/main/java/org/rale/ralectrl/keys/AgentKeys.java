@@ -23,12 +23,28 @@ public final class AgentKeys {
 
   /** Returns one such key that has the prefix; null if there is none. */
   public static @Nullable Bytes find(Bytes prefix, RangePages pages) throws Failure {
+    return find(prefix, pages, /* running= */ false);
+  }
+
+  /** Checks whether the prefix covers keys of a cluster that has an agent running. */
+  public static boolean areInUse(Bytes prefix, RangePages pages) throws Failure {
+    return find(prefix, pages, /* running= */ true) != null;
+  }
+
+  /** Checks whether the key is below the prefix of a cluster that has an agent running. */
+  public static boolean isInUse(Bytes key, RangePages pages) throws Failure {
+    ClusterKey parts = ClusterKey.of(key);
+    return parts != null && hasReport(parts.cluster(), pages);
+  }
+
+  private static @Nullable Bytes find(Bytes prefix, RangePages pages, boolean running)
+      throws Failure {
     for (String root : ClusterKey.ROOTS) {
       KeyRange rest =
           KeyRange.startingWith(prefix).intersection(KeyRange.startingWith(Bytes.utf8(root)));
       for (Bytes found = firstNamed(rest, pages); found != null; found = firstNamed(rest, pages)) {
         Bytes cluster = Objects.requireNonNull(ClusterKey.of(found)).cluster();
-        if (isCluster(cluster, pages)) {
+        if (isCluster(cluster, pages) && (!running || hasReport(cluster, pages))) {
           return found;
         }
         Bytes next = KeyRange.startingWith(directory(root, cluster)).end();
@@ -36,6 +52,12 @@ public final class AgentKeys {
       }
     }
     return null;
+  }
+
+  /** An agent's report ends with the agent's lease. */
+  private static boolean hasReport(Bytes cluster, RangePages pages) throws Failure {
+    Bytes reports = Bytes.utf8(ClusterState.ROOT + cluster.toText() + "/" + ClusterState.NODE);
+    return firstNamed(KeyRange.startingWith(reports), pages) != null;
   }
 
   /** Returns the first key of the range whose name rale-pg uses. */

@@ -113,6 +113,35 @@ class RecoveryHintsIT {
   }
 
   @Test
+  void forceIsAdvisedForTheKeysOfAgentsOnlyWhenNoAgentRuns() throws Exception {
+    try (Daemon node = new Daemon(home, 1).start()) {
+      Until.holds("a cluster", () -> node.ask("ADD " + node.words()).startsWith("OK"));
+      node.ask("PUT pg/main/notes mine");
+      Path export = home.resolve("export");
+      Files.writeString(export, Cli.to(node, "KEYS", "--values", "-o", "json").out());
+      node.ask("DELETE pg/main/notes");
+      node.ask("PUT pg/former/sync pg1 pg2");
+      node.ask("PUT pg/main/sync pg1 pg2");
+      node.ask("PUT pg/main/node/pg1 report");
+      assertThat(Cli.to(node, "DELETE", "--prefix", "pg/").err())
+          .contains("still running")
+          .doesNotContain("--force");
+      assertThat(Cli.to(node, "IMPORT", export.toString()).err())
+          .contains("still running")
+          .doesNotContain("--force");
+
+      String force = advice(Cli.to(node, "DELETE", "--prefix", "pg/former/").err(), "or (--force)");
+      assertThat(Cli.to(node, "DELETE", "--prefix", "pg/former/", force).out())
+          .isEqualTo("deleted 1\n");
+      node.ask("DELETE pg/main/node/pg1");
+      force = advice(Cli.to(node, "IMPORT", export.toString()).err(), "Use (--force)");
+      assertThat(Cli.to(node, "IMPORT", force, export.toString()).exitCode()).isZero();
+      assertThat(node.ask("GET pg/main/notes")).isEqualTo("OK: mine");
+      assertThat(node.ask("GET pg/main/sync")).isEqualTo("OK: pg1 pg2");
+    }
+  }
+
+  @Test
   void afterTheLossOfTheMajorityTheHintsForceAClusterAndBringTheOthersBack() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       write(cluster);
