@@ -87,7 +87,7 @@ final class Reports {
     Capacity limit = context.capacities.smallest();
     if (limit != null) {
       fields.add(Field.of("memory_bytes", context.capacities.usedBytes(limit)));
-      fields.add(Field.of("memory_limit_bytes", limit.unreservedBytes()));
+      fields.add(Field.of("memory_limit_bytes", context.capacities.limitBytes(limit)));
       fields.add(Field.of("memory_limit_node", limit.nodeId()));
     }
     String warning = context.capacities.warning();
@@ -124,7 +124,7 @@ final class Reports {
         store.unreservedLeaseCount(),
         watches.getAsInt(),
         limit == null ? store.heapBytes() : context.capacities.usedBytes(limit),
-        limit == null ? 0 : limit.unreservedBytes(),
+        limit == null ? 0 : context.capacities.limitBytes(limit),
         context.clusterWarning() != null);
   }
 

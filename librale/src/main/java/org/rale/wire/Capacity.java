@@ -18,9 +18,4 @@ public record Capacity(
   public long reserveBytes() {
     return Math.min(MAX_RESERVE_BYTES, tableBytes / 16);
   }
-
-  /** Returns the size of the table from which other changes that add data are refused. */
-  public long unreservedBytes() {
-    return tableBytes - reserveBytes();
-  }
 }

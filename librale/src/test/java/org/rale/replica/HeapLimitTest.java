@@ -32,7 +32,10 @@ import org.rale.wire.Capacity;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** Beside the reserve, node 1 has room for its own session, of 295 bytes, and ten keys of 2,000 bytes each. */
+/**
+ * Beside the reserve, node 1 has room for its own session, of 295 bytes, and ten keys of 2,000
+ * bytes each.
+ */
 final class HeapLimitTest {
   private static final HeapLimits HEAP = new HeapLimits(128 << 20, 21_648, 10_000, 60_000);
   private static final String VALUE = "v".repeat(1_854);

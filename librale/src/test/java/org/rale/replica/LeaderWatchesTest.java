@@ -127,9 +127,9 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void S_16_pendingWatchesCountTowardRequestLimit() {
+  void S_16_pendingWatchesMayTakeHalfOfTheRequestLimit() {
     ManualReplica node = ManualReplica.inCluster().following();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 50; i++) {
       assertThat(node.answer(watch(node, 2, 2))).isNull();
     }
     long token = watch(node, 2, 2);
@@ -138,7 +138,7 @@ final class LeaderWatchesTest {
         .as("what needs no waiting")
         .isEqualTo(leader(2, 2));
     heartbeat(node, 3);
-    assertThat(node.answers).hasSize(102);
+    assertThat(node.answers).hasSize(52);
     assertThat(node.answer(watch(node, 2, 3))).as("there is room again").isNull();
   }
 

@@ -153,19 +153,15 @@ final class ManualReplica implements NodeOutbox {
 
   /** As {@link #inCluster()}, with a table in format 1. */
   static ManualReplica withFirstFormat() {
+    return withFirstFormat(HeapLimits.NONE);
+  }
+
+  static ManualReplica withFirstFormat(HeapLimits heap) {
     SnapshotMeta meta = new SnapshotMeta(10, 1, THREE);
     DStore store = new DStore();
     store.skip(meta.index());
     return new ManualReplica(
-        new Identity(CLUSTER, 1, 101),
-        meta,
-        List.of(),
-        0,
-        meta,
-        0,
-        HeapLimits.NONE,
-        MovesFile.NONE,
-        store);
+        new Identity(CLUSTER, 1, 101), meta, List.of(), 0, meta, 0, heap, MovesFile.NONE, store);
   }
 
   static ManualReplica withMoves(Membership members, MovesFile moves) {

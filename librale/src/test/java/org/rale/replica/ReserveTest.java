@@ -172,6 +172,24 @@ final class ReserveTest {
   }
 
   @Test
+  void S_29_watchesOfTheLeaderLeaveRoomForOtherRequests() {
+    node.leading();
+    assertThat(waitingOf(new Request.WatchLeader(1, 2))).isEqualTo(50);
+    assertThat(change(GRANT, true)).isInstanceOf(Response.LeaseGranted.class);
+  }
+
+  @Test
+  void noSpaceIsSetAsideWhileAMemberRunsRelease09() {
+    node = ManualReplica.withFirstFormat(HEAP);
+    node.link(2);
+    linkOlder(3);
+    node.elected();
+    commit();
+    fill(false);
+    assertThat(node.replica().metrics().memoryBytes()).isBetween(63_700L, 64_000L);
+  }
+
+  @Test
   void leaderForgetsALeaseThatHasEndedWithItsKey() {
     node.leading();
     long lease = ((Response.LeaseGranted) change(GRANT_FOR_KEY, false)).lease();

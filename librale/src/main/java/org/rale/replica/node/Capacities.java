@@ -129,6 +129,15 @@ public final class Capacities {
   }
 
   /**
+   * Returns the size from which changes without the reserve are refused. BESIDE-0.9: nothing is set
+   * aside while a member has no means to pass on an agent's claim.
+   */
+  public long limitBytes(Capacity capacity) {
+    return capacity.tableBytes()
+        - (context.format.allowsLeaseKinds() ? capacity.reserveBytes() : 0);
+  }
+
+  /**
    * Returns the member's capacity if the member must not become a voter, because it would lower the
    * limit to less than the present data. A member as large as the smallest voter is always
    * accepted, so that a node of a full cluster can be replaced.
@@ -169,6 +178,6 @@ public final class Capacities {
   }
 
   private long percentUsed(Capacity limit) {
-    return 100 * usedBytes(limit) / Math.max(1, limit.unreservedBytes());
+    return 100 * usedBytes(limit) / Math.max(1, limitBytes(limit));
   }
 }

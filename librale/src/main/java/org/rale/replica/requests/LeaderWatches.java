@@ -58,7 +58,13 @@ public final class LeaderWatches {
     return new Response.Leader(id, context.raft().term(), address);
   }
 
+  /** Lets the request wait, unless the others would leave too little room for the agents (S-29). */
   public void add(Operation operation) {
+    int places = Math.ceilDiv(context.config.maxOperations(), 2);
+    if (waiting.size() >= places) {
+      operations.answer(operation, Failures.noPlaceToWait(context.nodeId(), places, 0));
+      return;
+    }
     operation.watching();
     waiting.add(operation);
   }

@@ -139,7 +139,8 @@ public final class SizeLimit {
   }
 
   private Space heap(Capacity node) {
-    return new Space(context.capacities.usedBytes(node), pendingHeapBytes, node.unreservedBytes());
+    return new Space(
+        context.capacities.usedBytes(node), pendingHeapBytes, context.capacities.limitBytes(node));
   }
 
   private Space live(long maxSize) {
@@ -159,7 +160,7 @@ public final class SizeLimit {
     return context.config.maxSizeBytes() != 0
         || (node != null
             && context.capacities.usedBytes(node) + pendingHeapBytes + heapBytes
-                > node.unreservedBytes());
+                > context.capacities.limitBytes(node));
   }
 
   /**
@@ -206,7 +207,7 @@ public final class SizeLimit {
     return node != null
         && context.store().appliedIndex() < inheritedThrough
         && context.capacities.usedBytes(node) + MAX_EXPANSION * context.raft().unappliedBytes()
-            > node.unreservedBytes();
+            > context.capacities.limitBytes(node);
   }
 
   private void forgetApplied() {

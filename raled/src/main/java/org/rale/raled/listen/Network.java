@@ -261,7 +261,9 @@ public final class Network implements AutoCloseable {
   public ConnectionGate.Usage fullestPort() {
     return Stream.of(acceptor.tcpGate, acceptor.controlGate, acceptor.httpGate)
         .map(ConnectionGate::usage)
-        .max(Comparator.comparingDouble(ConnectionGate.Usage::share))
+        .max(
+            Comparator.comparingDouble(ConnectionGate.Usage::share)
+                .thenComparingInt(ConnectionGate.Usage::served))
         .orElseThrow();
   }
 

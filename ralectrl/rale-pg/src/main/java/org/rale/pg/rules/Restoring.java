@@ -3,7 +3,6 @@ package org.rale.pg.rules;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport;
@@ -28,6 +27,7 @@ import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
+import org.rale.pg.rules.model.Wal;
 import org.rale.pg.rules.repair.Grant;
 import org.rale.pg.rules.repair.StandbyRecovery;
 
@@ -252,7 +252,8 @@ final class Restoring implements AgentRole {
     // The replayed position of a delayed standby says nothing about the commits that it has.
     boolean endIsKnown =
         !standby.delayed() || standby.walEnd() != 0 || standby.upstream().detached();
-    positionIsFinal = recovery.detach(seen, standby) && endIsKnown && !byHand;
+    boolean strayed = hasFollowedOtherSite(seen);
+    positionIsFinal = recovery.detach(seen, standby) && endIsKnown && !byHand && !strayed;
     Position own = new Position(seen.position().timeline(), standby.replayable());
     if (isChosen(seen)) {
       force(seen);
@@ -262,6 +263,13 @@ final class Restoring implements AgentRole {
           OUTDATED
               + "and this server accepted writes without an agent, so its WAL cannot be compared",
           "choose the primary with rale-pg failover --to NODE");
+    } else if (strayed) {
+      out.report(
+          ProblemCode.STORE_RESTORE_BLOCKED,
+          OUTDATED
+              + "and this server has followed the other site since this one was promoted, so its"
+              + " WAL lacks this site's commits",
+          "choose another server as the primary with rale-pg failover --to NODE");
     } else if (positionIsFinal) {
       compare(seen, own);
     } else if (standby.replay() == Server.Replay.PAUSED) {
@@ -276,19 +284,36 @@ final class Restoring implements AgentRole {
     }
   }
 
+  /**
+   * Returns whether this server has missed its site's promotion, and has since got a timeline of
+   * the other site that is higher than one of this site's. It would win the comparison.
+   */
+  private boolean hasFollowedOtherSite(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    Site site = cluster.site();
+    Wal wal = seen.data().wal();
+    // A database that was restored by hand may begin its timeline before the promotion.
+    if (restore.equals(BY_HAND)
+        || site.hasBegun(wal.end().timeline())
+        || wal.forks().stream().anyMatch(fork -> site.hasBegun(fork.timeline()))) {
+      return false;
+    }
+    return Stream.concat(
+            cluster.members().stream().map(AgentReport::timeline),
+            cluster.servers().stream().map(server -> server.acknowledged().timeline()))
+        .anyMatch(timeline -> site.hasBegun(timeline) && timeline < wal.end().timeline());
+  }
+
   private void compare(Observation seen, Position own) {
     ClusterState cluster = seen.cluster();
     Set<String> silent = silentServers(seen);
     Position needed = Position.ZERO;
-    Predicate<Position> counts = ofThisHistory(seen);
     for (KnownServer server : cluster.servers()) {
-      if (counts.test(server.acknowledged())) {
-        needed = later(needed, server.acknowledged());
-      }
+      needed = later(needed, server.acknowledged());
     }
     AgentReport best = null;
     for (AgentReport member : cluster.members()) {
-      if (member.revoked() != revision(seen) || !counts.test(replayed(member))) {
+      if (member.revoked() != revision(seen)) {
         continue;
       }
       needed = later(needed, replayed(member));
@@ -331,23 +356,6 @@ final class Restoring implements AgentRole {
           ProblemCode.WAITING_FOR_OTHER_SERVER,
           best.name() + " has at least as much WAL, and takes precedence");
     }
-  }
-
-  /**
-   * Returns which positions can be compared. A standby that has missed this site's promotion may
-   * have followed the other site to a higher timeline, which lacks the commits made here since.
-   */
-  private static Predicate<Position> ofThisHistory(Observation seen) {
-    ClusterState cluster = seen.cluster();
-    Site site = cluster.site();
-    long begun =
-        Stream.concat(
-                cluster.members().stream().map(AgentReport::timeline),
-                cluster.servers().stream().map(server -> server.acknowledged().timeline()))
-            .filter(site::hasBegun)
-            .min(Long::compare)
-            .orElse(Long.MAX_VALUE);
-    return position -> position.timeline() < begun || site.hasBegun(position.timeline());
   }
 
   private static Position replayed(AgentReport member) {

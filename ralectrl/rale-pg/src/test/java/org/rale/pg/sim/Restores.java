@@ -2,6 +2,7 @@ package org.rale.pg.sim;
 
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
+import org.rale.agentkeys.Site;
 import org.rale.agentkeys.Update;
 import org.rale.pg.rules.model.Data;
 import org.rale.sim.SimFailure;
@@ -93,7 +94,19 @@ final class Restores {
     return !machine.hasUsableData()
         || machine.disk.consistentAt > machine.disk.log.end()
         || machine.disk.role == Data.Role.UNMANAGED
+        || hasFollowedOtherSite(machine)
         || (world.faults.isActive() && world.store.state().member(machine.name) == null);
+  }
+
+  /** Such a server has missed its site's promotion, and its timeline is the higher one. */
+  private boolean hasFollowedOtherSite(Machine machine) {
+    Log log = machine.disk.log;
+    Site site = world.store.state().site();
+    return world.isRemote(log.stint())
+        && world.machines.stream()
+            .filter(Machine::hasUsableData)
+            .map(other -> other.disk.log.timeline())
+            .anyMatch(timeline -> site.hasBegun(timeline) && timeline < log.timeline());
   }
 
   void storeChanged(ClusterState before, ClusterState after) {
