@@ -117,12 +117,16 @@ has_no_primary() {
   for n in 1 2 3; do [[ $(lab_sql "$n" 'select pg_is_in_recovery()') == t ]] || return 1; done
 }
 
+# offline_demotions NODE: how often its Patroni has given up for lack of the store.
+offline_demotions() { grep -c 'Demoting self (offline)' "$lab_work/n$1/agent.log"; }
+
 # restore_store FAULT: restores a backup whose leader and synchronous standby are both standbys by then.
 restore_store() {
   local n backup=$lab_work/n1/backup$round next=$((who % 3 + 1))
   ! lab_synchronous "$next" || next=$((next % 3 + 1))
   store 1 ralectrl --timeout 60 BACKUP "$backup" && switch_to "$next" || return 1
   hurt=$who
+  demotions=$(offline_demotions "$hurt")
   kill -KILL "${raled_pid[@]}"
   for n in 1 2 3; do within_s 30 has_ended "${raled_pid[n]}" || return 1; done
   [[ $1 != *-late ]] || within_s $((lab_ttl * 3)) has_no_primary || { echo 'a primary goes on without raled'; return 1; }
