@@ -1,6 +1,7 @@
 package org.rale.ralectrl.keys;
 
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.KeyLikeness;
@@ -25,7 +26,7 @@ final class ClusterEvidence {
     } else if (likeness != KeyLikeness.PLAUSIBLE) {
       refuted = key.cluster();
       plausible.remove(key.cluster());
-    } else if (!key.cluster().equals(refuted)) {
+    } else if (!Objects.equals(refuted, key.cluster())) {
       plausible.add(key.cluster());
     }
   }

@@ -1,6 +1,7 @@
 package org.rale.ralectrl.keys;
 
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.KeyLikeness;
@@ -33,7 +34,10 @@ final class ImportFilter {
   /** Looks for the key's cluster in the store, before the import has changed its directory. */
   void lookUp(Entry entry, RangePages pages) throws Failure {
     ClusterKey key = ClusterKey.of(entry.key());
-    if (key != null && !key.cluster().equals(lastAsked) && !entry.leased() && !isOfAgents(entry)) {
+    if (key != null
+        && !Objects.equals(lastAsked, key.cluster())
+        && !entry.leased()
+        && !isOfAgents(entry)) {
       lastAsked = key.cluster();
       if (AgentKeys.isCluster(key.cluster(), pages)) {
         inStore.add(key.cluster());
