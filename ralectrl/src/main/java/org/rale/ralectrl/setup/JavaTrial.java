@@ -100,7 +100,9 @@ public final class JavaTrial {
     // The prefixes say whether the directory is optional.
     File directory = new File(systemd.property(unit, "WorkingDirectory").replaceFirst("^[!-]", ""));
     ProcessBuilder builder =
-        new ProcessBuilder(words).directory(directory.isDirectory() ? directory : new File("/"));
+        new ProcessBuilder(words)
+            .directory(
+                directory.isAbsolute() && directory.isDirectory() ? directory : new File("/"));
     builder.environment().keySet().retainAll(List.of("PATH"));
     if (!path.isEmpty()) {
       // The service's own PATH decides which Java runs, but may lack setpriv.

@@ -54,6 +54,14 @@ class JavaTrialTest {
   }
 
   @Test
+  void serviceWithoutAWorkingDirectoryIsTriedInTheRoot() throws Exception {
+    properties.remove("WorkingDirectory");
+    properties.put("Environment", "RALE_PG_JAVA_OPTS=-Xss1m");
+    Files.writeString(home.resolve("launcher"), "#!/bin/sh\n[ \"$(pwd)\" = / ]\n");
+    require();
+  }
+
+  @Test
   void optionThatJavaRefusesIsNamedButNoOther() {
     properties.put(
         "Environment",
