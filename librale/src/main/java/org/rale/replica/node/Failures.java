@@ -322,7 +322,7 @@ public final class Failures {
         .withServers(servers);
   }
 
-  private static String server(Member node) {
+  static String server(Member node) {
     String host = node.host().contains(":") ? "[" + node.host() + "]" : node.host();
     return host + ":" + node.dstorePort();
   }

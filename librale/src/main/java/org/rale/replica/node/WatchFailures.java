@@ -61,9 +61,7 @@ public final class WatchFailures {
     return context.membership().members().stream()
         .filter(member -> member.id() != context.nodeId())
         .sorted(Comparator.comparing(member -> member.id() != context.raft().leaderId()))
-        .map(member ->
-            (member.host().contains(":") ? "[%s]:%s" : "%s:%s")
-                .formatted(member.host(), member.dstorePort()))
+        .map(Failures::server)
         .toList();
   }
 }
