@@ -122,6 +122,7 @@ class RecoveryHintsIT {
       node.ask("DELETE pg/main/notes");
       node.ask("PUT pg/former/sync pg1 pg2");
       node.ask("PUT pg/main/sync pg1 pg2");
+      node.ask("PUT pg/main/system 7728554955324095161");
       node.ask("PUT pg/main/node/pg1 report");
       assertThat(Cli.to(node, "DELETE", "--prefix", "pg/").err())
           .contains("still running")
