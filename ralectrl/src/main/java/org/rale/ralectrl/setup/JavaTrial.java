@@ -66,7 +66,7 @@ public final class JavaTrial {
       return;
     }
     String names = String.join(" and ", variables.keySet());
-    ProcessBuilder service = asService(given.get("PATH") instanceof String path ? path : "");
+    ProcessBuilder service = asService(given.getOrDefault("PATH", ""));
     List<String> prefix = service.command();
     // Root must not read a file for the service, whose user may have made it a link.
     TrialOptions options =

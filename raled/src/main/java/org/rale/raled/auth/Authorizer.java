@@ -105,6 +105,7 @@ public record Authorizer(Access access) {
     boolean required = access.isRequired(client);
     Need need = Need.of(hidden);
     Failed refusal = access.refusal(caller, client, need);
+    KeyRange touched = ConfigurationGuard.touched(need);
     Consumer<Response> allowed =
         readsLater(request) ? recheckingRights(caller, client, hidden, reply) : reply;
     if (refusal != null) {
@@ -116,7 +117,7 @@ public record Authorizer(Access access) {
     } else if (required
         && hidden instanceof Request.Change change
         && change.command() instanceof StoreCommand.NestedTxn nested
-        && ConfigurationGuard.touched(need) instanceof KeyRange touched
+        && touched != null
         && Permissions.refusal(caller, new Need.Admin(), access.users()) != null) {
       ConfigurationGuard.submit(caller, nested, touched, node, timeoutMs, reply);
     } else {
