@@ -90,7 +90,7 @@ final class Relocation {
 
   /**
    * Whether the node would return from a move that is recorded, but that it has not applied.
-   * dev/SAFETY.md documents this limit.
+   * reference/GUARANTEES.md documents this limit.
    */
   private boolean looksLikeACopy(Machine moved, Location to) {
     return to.equals(completedAt.get(moved.id))

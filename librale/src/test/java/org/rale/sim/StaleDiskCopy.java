@@ -117,7 +117,8 @@ final class StaleDiskCopy {
     Machine now = victim;
     ExpectedLog log = process.expectedLog();
     if (now == process.machine && !leaderLeads()) {
-      // No leader remembers the node's match index now. dev/SAFETY.md documents this limit.
+      // No leader remembers the node's match index now. reference/GUARANTEES.md documents this
+      // limit.
       world.schedule.after(0, this::end);
       return;
     }

@@ -105,7 +105,13 @@ public record Authorizer(Access access) {
     boolean required = access.isRequired(client);
     Need need = Need.of(hidden);
     Failed refusal = access.refusal(caller, client, need);
-    KeyRange touched = ConfigurationGuard.touched(need);
+    StoreCommand.NestedTxn nested =
+        required
+                && hidden instanceof Request.Change change
+                && change.command() instanceof StoreCommand.NestedTxn txn
+            ? txn
+            : null;
+    KeyRange touched = nested == null ? null : ConfigurationGuard.touched(need);
     Consumer<Response> allowed =
         readsLater(request) ? recheckingRights(caller, client, hidden, reply) : reply;
     if (refusal != null) {
@@ -114,9 +120,7 @@ public record Authorizer(Access access) {
       revoke(caller, client, ofLease.lease(), node, request, timeoutMs, reply);
     } else if (required && request instanceof Request.LeaseTime) {
       node.submit(request, timeoutMs, response -> allowed.accept(readable(caller, response)));
-    } else if (required
-        && hidden instanceof Request.Change change
-        && change.command() instanceof StoreCommand.NestedTxn nested
+    } else if (nested != null
         && touched != null
         && Permissions.refusal(caller, new Need.Admin(), access.users()) != null) {
       ConfigurationGuard.submit(caller, nested, touched, node, timeoutMs, reply);
