@@ -83,8 +83,8 @@ choose_resting() {
 }
 
 # Prints options that tell org.rale.proc.CallerEnvironment what Java is about to change: the caller's blocked and ignored
-# signals, and its limit on open files if prlimit can restore that. They also tell what env can do to signals: only
-# GNU's unblocks them. Call this before any other program, because dash unblocks all signals when it starts one.
+# signals, and its limit on open files if prlimit can restore that. They also tell which options for signals
+# env has. Call this before any other program, because dash unblocks all signals when it starts one.
 describe_caller() {
   # shellcheck disable=SC2013 # a pipe would start a program before grep
   for word in $(exec grep -E '^Sig(Blk|Ign):' /proc/self/status 2>/dev/null); do
@@ -94,8 +94,8 @@ describe_caller() {
       *) echo "$word" ;;
     esac
   done
-  if env --block-signal=QUIT env --default-signal=QUIT grep -q '^SigBlk:.*[0-38-b]$' /proc/self/status 2>/dev/null; then
-    echo -Drale.caller.env=unblock
+  if env --default-signal=QUIT --ignore-signal=13 --block-signal=14 true 2>/dev/null; then
+    echo -Drale.caller.env=block
   elif env --ignore-signal=13 true 2>/dev/null; then
     echo -Drale.caller.env=ignore
   fi

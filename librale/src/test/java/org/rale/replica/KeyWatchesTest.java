@@ -249,6 +249,14 @@ final class KeyWatchesTest {
   }
 
   @Test
+  void shortWatchDoesNotWaitForAProbeWithoutALeader() {
+    ManualReplica alone = ManualReplica.inCluster();
+    alone.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 1));
+    alone.ticks(1);
+    assertThat(((Failed) alone.answer(7)).code()).isEqualTo(ErrorCode.TIMEOUT);
+  }
+
+  @Test
   void allWatchesShareOneProbeASecondAndNoWatchNeedsNone() {
     assertThat(probes(300)).isZero();
     for (int i = 0; i < 20; i++) {

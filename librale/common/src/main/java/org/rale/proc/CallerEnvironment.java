@@ -1,8 +1,5 @@
 package org.rale.proc;
 
-import static org.rale.proc.SignalMask.bit;
-
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,11 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class CallerEnvironment {
   private static final String PROPERTY = "rale.caller.";
   private static final String LC_ALL = "LC_ALL";
-  private static final int SIGQUIT = 3;
   private static final int SIGPIPE = 13;
   private static final int SIGCHLD = 17;
 
-  /** Java leaves the real-time signals as they are, and not every env knows them. */
+  /** Java leaves ignored real-time signals as they are, and not every env knows them. */
   private static final long STANDARD_SIGNALS = bit(32) - 1;
 
   /** The C library uses signals 32 and 33 itself, and env refuses them. */
@@ -62,7 +58,10 @@ public final class CallerEnvironment {
   /**
    * Returns words to put before a command, so that it has the caller's signal mask, ignored signals
    * and limit on open files. They start no further process. The name of the command must not
-   * contain an equals sign. Start the command through {@link #withSignalMask}.
+   * contain an equals sign.
+   *
+   * <p>The words unblock no signal, so the process must begin with none blocked. ProcessBuilder
+   * sees to that.
    */
   public static List<String> commandPrefix() {
     return prefix(0);
@@ -76,27 +75,17 @@ public final class CallerEnvironment {
     return prefix(bit(SIGPIPE));
   }
 
-  /** Starts a command that has one of these prefixes, and gives it the caller's signal mask. */
-  public static <T> T withSignalMask(SignalMask.Start<T> start) throws IOException {
-    // Calling the C library takes longer than the rest of a short LOCK, so env is preferred.
-    return leavesMaskAlone() ? start.run() : SignalMask.with(signals("blocked"), -1, start);
+  /** Returns the caller's signal mask, whose lowest bit stands for signal 1. */
+  public static long blockedSignals() {
+    return signals("blocked");
   }
 
-  /**
-   * Starts a script of RALE's own that may run a hook. It has QUIT blocked only if the caller had.
-   * The caller's other signals are not blocked, because the script may depend on them.
-   */
-  public static <T> T withQuitAsGiven(SignalMask.Start<T> start) throws IOException {
-    return leavesMaskAlone()
-        ? start.run()
-        : SignalMask.with(signals("blocked") & bit(SIGQUIT), bit(SIGQUIT), start);
+  /** Returns whether the prefixes restore that mask. Not every env can block signals. */
+  public static boolean prefixRestoresMask() {
+    return blockedSignals() == 0 || envCan("block");
   }
 
-  private static boolean leavesMaskAlone() {
-    return envCan("unblock") || System.getProperty(PROPERTY + "blocked") == null;
-  }
-
-  /** The launcher has tried whether this machine's env can "unblock" signals, or only "ignore". */
+  /** The launcher has tried whether env can "block" and ignore signals, or only "ignore" them. */
   private static boolean envCan(String ability) {
     return ability.equals(System.getProperty(PROPERTY + "env"));
   }
@@ -108,15 +97,15 @@ public final class CallerEnvironment {
   private static List<String> prefix(long neverIgnored) {
     List<String> words = new ArrayList<>();
     // The launcher's shell decides about CHLD, whatever its caller has done.
-    long ignored = signals("ignored") & ~neverIgnored & ~bit(SIGCHLD);
-    if (envCan("unblock")) {
-      // Java's threads block QUIT, and this option also unblocks.
+    long ignored = signals("ignored") & STANDARD_SIGNALS & ~neverIgnored & ~bit(SIGCHLD);
+    if (envCan("block")) {
+      // A shell ignores QUIT for what it starts in the background, as the guard does with a hook.
       words.addAll(List.of("env", "--default-signal=QUIT"));
       addSignals(words, "--ignore-signal=", ignored);
-      addSignals(words, "--block-signal=", signals("blocked"));
-    } else if (envCan("ignore") && (ignored & STANDARD_SIGNALS) != 0) {
+      addSignals(words, "--block-signal=", blockedSignals());
+    } else if (envCan("ignore") && ignored != 0) {
       words.add("env");
-      addSignals(words, "--ignore-signal=", ignored & STANDARD_SIGNALS);
+      addSignals(words, "--ignore-signal=", ignored);
     }
     String files = System.getProperty(PROPERTY + "files");
     if (files != null) {
@@ -135,5 +124,9 @@ public final class CallerEnvironment {
     if (numbers.length() > 0) {
       words.add(option + numbers);
     }
+  }
+
+  private static long bit(int signal) {
+    return 1L << (signal - 1);
   }
 }

@@ -107,9 +107,8 @@ final class ArchitectureTest {
           new Layer("org.rale.owner", Set.of("text"), ANYTHING),
           new Layer(
               "org.rale.proc",
-              Set.of("owner"),
-              PURE_AND_FILES_AND_PATTERNS.or(
-                  resideInAnyPackage("java.lang.foreign", "java.lang.reflect"))),
+              Set.of(),
+              PURE_AND_FILES_AND_PATTERNS.or(resideInAnyPackage("java.lang.reflect"))),
           new Layer("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Layer("org.rale.tls", Set.of("settings"), ANYTHING),
           new Layer(

@@ -24,8 +24,9 @@ import org.rale.text.Assignments;
  * Starts the command in a new session, with the arguments, environment and descriptors that this
  * program was given.
  *
- * <p>ProcessBuilder closes descriptors, and takes only text. {@link PosixSpawn} has neither limit,
- * but linking it slows a short LOCK down, so it is used only where necessary.
+ * <p>ProcessBuilder closes descriptors, unblocks all signals, and takes only text. {@link
+ * PosixSpawn} has none of these limits, but linking it slows a short LOCK down, so it is used only
+ * where necessary.
  *
  * <p>A "raw" string has one character for each byte.
  */
@@ -70,7 +71,10 @@ final class CommandStarter {
     Map<String, String> environment = copiedEnvironment();
     boolean wordsAreText = isText(String.join(" ", words));
     boolean environmentIsText = isText(environment.toString());
-    if (wordsAreText && environmentIsText && CallerEnvironment.descriptors().isEmpty()) {
+    if (wordsAreText
+        && environmentIsText
+        && CallerEnvironment.descriptors().isEmpty()
+        && CallerEnvironment.prefixRestoresMask()) {
       return new CommandStarter(words, environment, null);
     }
     try {
@@ -100,7 +104,7 @@ final class CommandStarter {
    */
   Process start(Map<String, String> variables) throws IOException {
     Bytes bytes = input;
-    Process process = CallerEnvironment.withSignalMask(() -> create(variables, bytes != null));
+    Process process = create(variables, bytes != null);
     if (bytes != null) {
       Thread feeder = new Thread(() -> feed(process, bytes), "ralectrl-input");
       feeder.setDaemon(true);

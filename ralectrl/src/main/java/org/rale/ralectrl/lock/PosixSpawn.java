@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.rale.client.output.ExitCode;
 import org.rale.owner.CFunction;
+import org.rale.proc.CallerEnvironment;
 
 /** Starts a process through the C library, which can pass on descriptors and any bytes. */
 final class PosixSpawn {
@@ -26,6 +27,7 @@ final class PosixSpawn {
   private static final int STRUCTURE_BYTES = 1024;
 
   private static final short POSIX_SPAWN_SETSIGDEF = 4;
+  private static final short POSIX_SPAWN_SETSIGMASK = 8;
   private static final int EINTR = 4;
   private static final int FIRST_AFTER_STREAMS = 3;
 
@@ -106,7 +108,10 @@ final class PosixSpawn {
       signals.set(JAVA_LONG, 0, 3L << 31);
       call("posix_spawnattr_init", attributes);
       call("posix_spawnattr_setsigdefault", attributes, signals.address());
-      call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF);
+      // Otherwise the process would get this thread's mask, in which Java has blocked QUIT.
+      signals.set(JAVA_LONG, 0, CallerEnvironment.blockedSignals());
+      call("posix_spawnattr_setsigmask", attributes, signals.address());
+      call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
       List<String> entries =
           environment.entrySet().stream()
               .map(each -> each.getKey() + "=" + each.getValue())

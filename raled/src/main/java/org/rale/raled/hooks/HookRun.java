@@ -59,7 +59,7 @@ final class HookRun {
     builder.environment().remove("RALE_SHARED_SECRET");
     builder.redirectInput(new File("/dev/null")).redirectErrorStream(true);
     long startNanos = System.nanoTime();
-    return new HookRun(name, CallerEnvironment.withSignalMask(builder::start), startNanos);
+    return new HookRun(name, builder.start(), startNanos);
   }
 
   /**

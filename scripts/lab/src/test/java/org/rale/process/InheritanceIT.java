@@ -175,7 +175,7 @@ class InheritanceIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"shift, ''", "exit 125, 3<."})
+  @CsvSource({"shift, ''", "shift, 3<.", "exit 125, ''"})
   void commandHasItsCallersSignalsEvenIfEnvDoesNotUnblock(String option, String descriptor)
       throws Exception {
     String script = withOtherEnv(option) + " " + descriptor;

@@ -26,7 +26,6 @@ import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.Confinement;
 import org.rale.pg.rules.model.Inheritance;
-import org.rale.proc.CallerEnvironment;
 import org.rale.proc.ProcessStatus;
 
 /**
@@ -193,7 +192,7 @@ public final class Guard {
     builder
         .environment()
         .put("RALE_PG_MARGIN_MS", Long.toString(settings.policy().fenceMarginMs()));
-    watch(CallerEnvironment.withQuitAsGiven(builder::start).pid(), fencesSeen);
+    watch(builder.start().pid(), fencesSeen);
     write("guard", Long.toString(pid));
   }
 

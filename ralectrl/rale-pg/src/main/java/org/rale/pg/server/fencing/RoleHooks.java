@@ -93,7 +93,7 @@ public final class RoleHooks {
     ProcessBuilder builder = host.userProcess(words);
     builder.environment().put("RALE_PG_TOKEN", Long.toString(token));
     try {
-      Process process = CallerEnvironment.withSignalMask(builder::start);
+      Process process = builder.start();
       running.add(process);
       var _ =
           process
