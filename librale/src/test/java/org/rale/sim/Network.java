@@ -257,7 +257,7 @@ final class Network {
 
   /**
    * A peer that is linked to the original node refuses its clone. Without such a peer there is no
-   * guarantee (GUARANTEES.md), so the clone is stopped.
+   * guarantee (reference/GUARANTEES.md), so the clone is stopped.
    */
   private void dialAsClone(NodeProcess clone, Machine target) {
     NodeProcess to = target.process();

@@ -92,7 +92,8 @@ class UntrustedClientsTest {
           "TXN", ",\"then\":[{\"command\":\"GET\",\"key\":\"k\"}]");
 
   /** What operate/SECURITY.md lists as needing no login. */
-  private static final Set<String> OPEN_COMMANDS = Set.of("PING", "KEEP_ALIVE", "HELP", "QUIT");
+  private static final Set<String> OPEN_COMMANDS =
+      Set.of("PING", "KEEP_ALIVE", "HELP", "QUIT", "RESERVE");
 
   private static final Pattern OPEN_PATHS =
       Pattern.compile("/(health|ready|leader|version|livez.*|readyz.*)");

@@ -44,7 +44,7 @@ public enum KeyLikeness {
       Map.of(
           "primary", SERVER + " [0-9a-f]{16} \\d+",
           "system", "-?\\d{18,20}",
-          "sync", SERVER + " (-|any\\d+\\(\\S+\\) term=\\d+)",
+          "sync", "(" + SERVER + "|other\\.site) (-|any\\d+\\(\\S+\\) term=\\d+)",
           "position", "\\d+ \\d+",
           "resumed", "\\d+ \\d+",
           "setup", "node=\\S+ replication=.*",

@@ -38,7 +38,7 @@ class MemberEntryCheckTest {
         .contains(
             "the cluster knows node 1 as node1 with ports 7400 and 7401, but the configuration has"
                 + " other with 8400 and 7401: check that the data directory is this node's. New"
-                + " ports are recorded by themselves; to change the name, REMOVE the node and ADD"
-                + " it again");
+                + " ports are recorded by themselves; a member's name can't be changed, so set"
+                + " node_name = node1");
   }
 }
