@@ -101,6 +101,9 @@ final class Engine {
         new Ticker(System::nanoTime, settings.tickMs(), settings.replica().raft().pauseTicks());
     this.disk = new DiskThread("rale-disk-" + nodeId, opened.db(), events, this::fail);
     this.replica = new Replica(settings.replica(), opened.recovered(), random, new ReplicaOutbox());
+    if (!transport.negotiatesVersions()) {
+      replica.stayAtFormat5();
+    }
     this.view = replica.view();
     publishTable();
     long cut = opened.recovered().cutBytes();

@@ -45,6 +45,14 @@ public interface Transport extends AutoCloseable {
     return 1_500;
   }
 
+  /**
+   * Returns whether {@link PeerEvents#linkUp} reports the version on which both nodes have agreed.
+   * Otherwise the node cannot know its peers' releases, and leaves the table at format 5.
+   */
+  default boolean negotiatesVersions() {
+    return false;
+  }
+
   /** Returns what is known about the connection to the node. Any thread may call this. */
   default PathInfo path(int nodeId) {
     return PathInfo.NOTHING;

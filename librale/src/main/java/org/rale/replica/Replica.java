@@ -261,6 +261,11 @@ public final class Replica {
     return context.store().revision();
   }
 
+  /** Keeps this node from raising the table beyond format 5. Call it before the first turn. */
+  public void stayAtFormat5() {
+    context.format.stayAt5();
+  }
+
   public HeapGuard heap() {
     return context.heap;
   }

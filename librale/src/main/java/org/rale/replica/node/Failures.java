@@ -249,7 +249,7 @@ public final class Failures {
   public static Failed noLeaseKinds() {
     return Failed.of(
         ErrorCode.NOT_SUPPORTED,
-        "this kind of lease needs release 0.10 on every member",
+        "this kind of lease needs raled 0.10 on every member",
         "grant an ordinary lease, or upgrade and start all members; DOCTOR shows their versions");
   }
 

@@ -24,6 +24,7 @@ public final class TableFormat {
   private final NodeContext context;
   private long proposedInTerm;
   private int proposed;
+  private boolean staysAt5;
 
   TableFormat(NodeContext context) {
     this.context = context;
@@ -42,6 +43,11 @@ public final class TableFormat {
     return expected() >= StoreCodec.LEASE_KINDS_FORMAT;
   }
 
+  /** For a node whose links do not show what its peers know. */
+  public void stayAt5() {
+    staysAt5 = true;
+  }
+
   private int expected() {
     int applied = context.store().format();
     return proposedInTerm == context.raft().term() ? Math.max(applied, proposed) : applied;
@@ -55,7 +61,7 @@ public final class TableFormat {
     if (allowsLeaseKinds() || context.raft().refusal() != null) {
       return;
     }
-    if (allKnowLeaseKinds()) {
+    if (!staysAt5 && allKnowLeaseKinds()) {
       propose(TO_6);
     } else if (expected() < StoreCodec.FORMAT_5) {
       propose(TO_5);

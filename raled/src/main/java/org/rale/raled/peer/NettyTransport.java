@@ -140,6 +140,11 @@ public final class NettyTransport implements Transport {
   }
 
   @Override
+  public boolean negotiatesVersions() {
+    return true;
+  }
+
+  @Override
   public void flush() {
     usedLinks.forEach(Link::flush);
     usedLinks.clear();
