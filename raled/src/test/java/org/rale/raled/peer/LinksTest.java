@@ -161,7 +161,7 @@ final class LinksTest {
     RefusedLink told = two.await(RefusedLink.class);
     assertThat(told.nodeId()).isEqualTo(1);
     assertThat(told.refused().refusal()).isEqualTo(Refusal.OTHER_INCARNATION);
-    assertThat(told.refused().reason()).contains("REMOVE 2");
+    assertThat(told.refused().reason()).contains("raled --rejoin");
     two.await(Down.class);
   }
 
@@ -192,7 +192,7 @@ final class LinksTest {
   void aNodeOfAnotherProtocolVersionIsRefused() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer newer = new RawPeer(one.dstorePort())) {
-      newer.write(new byte[] {(byte) 0x8e, 'R', 'A', 'L', 'E', 13, 12, 0, 0, 0, 20, 1});
+      newer.write(new byte[] {(byte) 0x8e, 'R', 'A', 'L', 'E', 14, 13, 0, 0, 0, 20, 1});
       Handshake answer = newer.readHandshake();
       assertThat(((Handshake.Refused) answer).refusal()).isEqualTo(Refusal.VERSION);
       newer.awaitEnd();
