@@ -7,6 +7,7 @@ import java.util.List;
 import org.rale.client.config.ConfigFile;
 import org.rale.client.config.DefaultNode;
 import org.rale.client.connection.ServerAddress;
+import org.rale.client.connection.WithReserve;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Option;
@@ -53,7 +54,7 @@ final class DoctorCommand implements Subcommand {
       context.output().line(context.output().isJson() ? "{\"status\":\"ok\"}" : NO_LOCKOUT);
       return;
     }
-    Doctor doctor = new Doctor(context.access(), context.timeout(TIMEOUT));
+    Doctor doctor = new Doctor(new WithReserve(context.access()), context.timeout(TIMEOUT));
     DoctorReport report;
     try {
       report = examine(doctor, context);

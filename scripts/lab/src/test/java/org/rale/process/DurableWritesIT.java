@@ -69,7 +69,7 @@ class DurableWritesIT {
             "extend deep/ca n1 db1")) {
       assertThat(faults("\"$0\"/scripts/certificates " + command)).as(command).isEmpty();
     }
-    assertThat(directory.resolve("deep/ca/secret")).content().matches("[0-9a-f]{64}\n");
+    assertThat(directory.resolve("deep/ca/secret")).content().matches("rale2-[0-9a-f]{64}\n");
     assertThat(Files.getPosixFilePermissions(directory.resolve("deep/ca/secret")))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
