@@ -62,6 +62,9 @@ final class InterruptTest {
               if (method.getName().equals("reconnectMs")) {
                 return 0;
               }
+              if (method.getName().equals("negotiatesVersions")) {
+                return false;
+              }
               if (Thread.currentThread().isInterrupted()) {
                 disturbed.add(method.getName());
               }
