@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Order;
 import org.rale.pg.config.Sibling;
@@ -28,6 +29,7 @@ import org.rale.settings.Kind;
 
 /** When a recovery tries again, when it gives up, and where it puts tablespaces. */
 @JobTests
+@Tag("release")
 final class BackupRecoveryJobIT {
   private static final String PASSED_OVER = "so another one is tried";
   private static final BackupRecovery.Copy SCRATCH =

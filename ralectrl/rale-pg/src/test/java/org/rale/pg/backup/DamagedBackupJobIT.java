@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ final class DamagedBackupJobIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"compress-type=gz", "repo1-bundle=y"})
+  @Tag("release")
   void damageIsFound(String options, TestCluster given) throws Exception {
     Path root = given.shared("repository");
     TestRepository test = TestRepository.configured(given, "repo1-path=" + root, options);

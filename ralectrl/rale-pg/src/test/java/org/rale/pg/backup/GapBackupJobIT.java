@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Key;
@@ -22,6 +23,7 @@ import org.rale.pg.supervisor.TestServer;
 
 /** The backup that the agent takes after a gap in the archive. There is no daily one. */
 @JobTests
+@Tag("release")
 final class GapBackupJobIT {
   private TestCluster cluster;
   private TestRepository repository;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Key;
@@ -25,6 +26,7 @@ import org.rale.pg.supervisor.TestServer;
 
 /** One cluster stands for both sites, which take turns in its store. */
 @JobTests
+@Tag("release")
 class SiteBackupJobIT {
   private static final Site FIRST = SiteBackupsTest.site("first", 1);
   private static final Site SECOND = SiteBackupsTest.site("second", 1);

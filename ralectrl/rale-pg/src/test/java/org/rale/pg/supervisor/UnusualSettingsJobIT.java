@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.ProblemCode;
@@ -25,6 +26,7 @@ import org.rale.pg.server.session.SqlSession;
 
 /** The agent's SQL and programs give the usual results, whatever is set for their sessions. */
 @JobTests
+@Tag("release")
 final class UnusualSettingsJobIT {
   private static final String TRAPS =
       """
