@@ -142,6 +142,33 @@ final class LeaseKindsTest {
     assertThat(store.stateHash()).isNotEqualTo(reserved);
   }
 
+  /** Loads the image with the lease of one kind made a lease of another. */
+  private void loadWithKind(String from, String to) throws MalformedException {
+    String ttl = "00000000001389";
+    HexFormat hex = HexFormat.of();
+    List<Bytes> pieces =
+        Images.pieces(store.freeze(), 1_000).stream()
+            .map(piece -> hex.formatHex(piece.shared()).replace(from + ttl, to + ttl))
+            .map(piece -> Bytes.wrap(hex.parseHex(piece)))
+            .toList();
+    Images.load(pieces, SessionBounds.DEFAULT);
+  }
+
+  @Test
+  void S_17_imageOfAnOlderFormatWithAKindIsRefused() throws Exception {
+    grant(LeaseKind.ORDINARY);
+    assertThatThrownBy(() -> loadWithKind("00", "02")).hasMessageContaining("a kind of lease");
+  }
+
+  @Test
+  void S_17_imageWithTooManyLeasesOfOneKindIsRefused() throws Exception {
+    grant(LeaseKind.ENDS_WITH_KEYS);
+    for (int i = 0; i < StoreLimits.MAX_RESERVED_LEASES; i++) {
+      grant(LeaseKind.RESERVED);
+    }
+    assertThatThrownBy(() -> loadWithKind("01", "02")).hasMessageContaining("too many leases");
+  }
+
   @Test
   void commandsOfFormat6HaveTheseBytes() {
     assertThat(hex(new StoreCommand.AllowLeaseKinds())).isEqualTo("060c00");
