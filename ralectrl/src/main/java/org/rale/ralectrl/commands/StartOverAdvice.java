@@ -72,7 +72,7 @@ final class StartOverAdvice {
         : unknown;
   }
 
-  /** An INIT from scratch would found a second cluster beside the one that calls. */
+  /** A new INIT would found a second cluster while the former one still contacts this node. */
   private static String unlessCalled(NodeSetup setup, String discard) throws Failure, IOException {
     if (!setup.command().equals("INIT") || !setup.isConfigured()) {
       return discard;

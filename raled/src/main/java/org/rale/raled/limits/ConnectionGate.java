@@ -90,7 +90,9 @@ public final class ConnectionGate {
     reserve.release();
   }
 
-  /** Returns the use of the nearer limit: its own, or the one that all sockets share. */
+  /**
+   * Returns the usage against this socket's limit, or against the shared limit if that is lower.
+   */
   public Usage usage() {
     int now = served.get();
     return new Usage(now, Math.min(max, now + sharedSlots.availablePermits()));
