@@ -29,6 +29,9 @@ final class CutOffFromLeaderTest {
   /** The ticks until silent peers count as offline. */
   private static final int ELECTION = 60;
 
+  /** The length of a member's pause, in ticks of 10 ms. */
+  private static final int PAUSE = 80;
+
   private static final Request GET = new Request.Get(Bytes.utf8("k"), false);
 
   /** Ticks, while node 3 answers each of node 1's pre-vote requests. */
@@ -94,6 +97,31 @@ final class CutOffFromLeaderTest {
     assertThat(node.answer(client)).isNull();
     ticks(node, ELECTION, Denial.LEADER_HEARD);
     assertThat(node.answer(client)).isEqualTo(ELSEWHERE);
+  }
+
+  @Test
+  void nodeWithoutLeaderWaitsOutRecentPauseOnlyOnce() {
+    ManualReplica node = ManualReplica.inCluster().following();
+    node.link(3);
+    node.hear(3, new Message.Paused(2, PAUSE * 10));
+    node.turn(new ReplicaInput.LinkDown(2));
+    ticks(node, PAUSE + ELECTION / 3, Denial.LEADER_HEARD);
+    assertThat(node.messages(3, Message.PreVoteRequest.class)).isNotEmpty();
+    ticks(node, ELECTION, Denial.LEADER_HEARD);
+    assertThat(node.answer(node.submit(GET))).isEqualTo(ELSEWHERE);
+  }
+
+  @Test
+  void nodeThatHearsLeaderWaitsLongerForItsLinkAfterPause() {
+    ManualReplica node = ManualReplica.inCluster().following();
+    node.link(3);
+    node.hear(3, new Message.Paused(2, PAUSE * 10));
+    node.turn(new ReplicaInput.LinkDown(2));
+    for (int tick = 0; tick < ELECTION + PAUSE / 2; tick++) {
+      node.hear(2, new Message.Heartbeat(2, 10, 0, 2));
+      node.ticks(1);
+    }
+    assertThat(node.answer(node.submit(GET))).isNull();
   }
 
   @Test

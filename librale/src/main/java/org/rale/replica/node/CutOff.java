@@ -76,9 +76,15 @@ public final class CutOff {
     if (outOfService != null) {
       return outOfService;
     }
-    return since != NEVER && context.now() - since >= context.patience()
+    return since != NEVER && context.now() - since >= ticksToWait()
         ? directions().orElse(null)
         : null;
+  }
+
+  /** A node without a leader has waited out the leader's pauses in its election timer already. */
+  private long ticksToWait() {
+    boolean leaderless = context.raft().leaderId() < 0;
+    return context.patience() - (leaderless ? context.raft().pauseAllowance() : 0);
   }
 
   /**
