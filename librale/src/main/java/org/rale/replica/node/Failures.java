@@ -23,12 +23,14 @@ public final class Failures {
 
   private Failures() {}
 
-  /** In text this is {@code ERROR: outcome unknown: ...}. */
+  /** For a request that may have taken effect. In text: {@code ERROR: outcome unknown: ...}. */
   public static Failed unknownOutcome(Request request, String why) {
-    return Failed.of(
+    return new Failed(
         ErrorCode.UNKNOWN_OUTCOME,
         "outcome unknown: " + what(request) + " may have happened: " + why,
-        check(request));
+        null,
+        check(request),
+        0);
   }
 
   public static Failed removed(int nodeId) {
@@ -317,7 +319,11 @@ public final class Failures {
             ErrorCode.NO_LEADER,
             message,
             detail,
-            "ask node " + others.get(0).id() + " at " + servers.get(0) + "; nothing was changed",
+            "ask node "
+                + others.getFirst().id()
+                + " at "
+                + servers.getFirst()
+                + "; nothing was changed",
             0)
         .withServers(servers);
   }
@@ -418,51 +424,92 @@ public final class Failures {
     return Failed.of(ErrorCode.MEMBERSHIP_REFUSED, message, hint);
   }
 
+  /** Names a request, as the subject of a sentence. */
   private static String what(Request request) {
-    if (request instanceof Request.Change change) {
-      return what(change.command());
-    }
-    if (request instanceof Request.Add add) {
-      return "ADD of node " + add.id();
-    }
-    if (request instanceof Request.Remove remove) {
-      return "REMOVE of node " + remove.id();
-    }
-    return "the hand-over";
+    return switch (request) {
+      case Request.Change change -> what(change.command());
+      case Request.Add add -> "ADD of node " + add.id();
+      case Request.Remove remove -> "REMOVE of node " + remove.id();
+      case Request.Move move -> "MOVE of node " + move.id();
+      case Request.Transfer _ -> "the hand-over";
+      case Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.WatchLeader _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.Get _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Probe _,
+          Request.Stop _ ->
+          "the request";
+    };
   }
 
   private static String what(StoreCommand command) {
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      String verb =
-          command instanceof StoreCommand.Put
-              ? "PUT"
-              : command instanceof StoreCommand.Delete ? "DELETE" : "CAS";
-      return verb + " of " + ofKey.key().toText();
-    }
-    if (command instanceof StoreCommand.Txn || command instanceof StoreCommand.NestedTxn) {
-      return "the transaction";
-    }
-    if (command instanceof StoreCommand.Advance) {
-      return "the change of format";
-    }
-    if (command instanceof StoreCommand.Compact) {
-      return "the compaction";
-    }
-    return command instanceof StoreCommand.LeaseRevoke revoke
-        ? "LEASE REVOKE of " + revoke.lease()
-        : "LEASE GRANT";
+    return switch (command) {
+      case StoreCommand.Put put -> ofKey("PUT", put);
+      case StoreCommand.Delete delete -> ofKey("DELETE", delete);
+      case StoreCommand.CompareAndSet cas -> ofKey("CAS", cas);
+      case StoreCommand.Txn _, StoreCommand.NestedTxn _ -> "the transaction";
+      case StoreCommand.Advance _ -> "the change of format";
+      case StoreCommand.Compact _ -> "the compaction";
+      case StoreCommand.LeaseGrant _ -> "LEASE GRANT";
+      case StoreCommand.LeaseRevoke revoke -> "LEASE REVOKE of " + revoke.lease();
+      case StoreCommand.OfLeader _ -> "the request";
+    };
   }
 
-  private static String check(Request request) {
-    if (request instanceof Request.Change change
-        && !(change.command() instanceof StoreCommand.OfKey)) {
-      return change.command() instanceof StoreCommand.Txn
-              || change.command() instanceof StoreCommand.NestedTxn
-          ? "read the keys before you write again"
-          : "check LEASE LIST before you try again";
-    }
-    return request instanceof Request.Change
-        ? "read the key before you write again"
-        : "check LIST before you try again";
+  private static String ofKey(String verb, StoreCommand.OfKey command) {
+    return verb + " of " + command.key().toText();
+  }
+
+  /** Returns the hint for a request whose outcome is unknown, or null if no check can show it. */
+  private static @Nullable String check(Request request) {
+    return switch (request) {
+      case Request.Change change -> check(change.command());
+      case Request.Add _, Request.Remove _, Request.Move _, Request.Transfer _ ->
+          "check LIST before you try again";
+      case Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.WatchLeader _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.Get _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Probe _,
+          Request.Stop _ ->
+          null;
+    };
+  }
+
+  private static @Nullable String check(StoreCommand command) {
+    return switch (command) {
+      case StoreCommand.OfKey _ -> "read the key before you write again";
+      case StoreCommand.NestedTxn nested when nested.txn().coversRange() ->
+          "list the keys with KEYS before you write again";
+      case StoreCommand.Txn _, StoreCommand.NestedTxn _ -> "read the keys before you write again";
+      // The client does not know the lease's id, so it could not find the lease in a list.
+      case StoreCommand.LeaseGrant _ ->
+          "request another lease; if this one was granted, it expires by itself";
+      case StoreCommand.LeaseRevoke _ -> "check LEASE LIST before you try again";
+      // A failed read of an old revision proves nothing, because nodes also forget by themselves.
+      case StoreCommand.Compact _ ->
+          "send it again; it fails as too old if the compaction has happened";
+      case StoreCommand.Advance _, StoreCommand.OfLeader _ -> null;
+    };
   }
 }

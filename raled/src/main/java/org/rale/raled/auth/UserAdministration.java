@@ -141,21 +141,23 @@ record UserAdministration(
             if (failed.code() == ErrorCode.REVISION_MISMATCH && tries > 1) {
               begin(change, tries - 1);
             } else {
-              change.reply.accept(new Refused(reworded(failed, made)));
+              change.reply.accept(new Refused(reworded(failed, change.request, made)));
             }
           }
         });
   }
 
-  /** The node's own words would be about the key that holds the users. */
-  private static Failed reworded(Failed failed, Edit.Made made) {
+  /** Rewords a failure of the node, which would otherwise name the key that holds the users. */
+  static Failed reworded(Failed failed, AccessRequest request, Edit.Made made) {
     return switch (failed.code()) {
       case VALUE_TOO_LARGE -> tooMany(failed);
       case UNKNOWN_OUTCOME ->
           Failed.of(
               ErrorCode.UNKNOWN_OUTCOME,
               "outcome unknown, not confirmed in time: " + made.message(),
-              "look at USER LIST and ROLE LIST, or repeat the command");
+              request instanceof AccessRequest.SetPassword
+                  ? "try to log in with the new password"
+                  : "look at USER LIST and ROLE LIST, or repeat the command");
       default -> failed;
     };
   }
