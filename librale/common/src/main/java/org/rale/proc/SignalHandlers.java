@@ -52,6 +52,17 @@ public final class SignalHandlers implements AutoCloseable {
     replaced.push(new Replaced(name, handle(name, handler)));
   }
 
+  /** Returns the number that a signal, named without "SIG", has on this processor. */
+  public static int number(String name) {
+    try {
+      Class<?> type = Class.forName("sun.misc.Signal");
+      Object signal = type.getConstructor(String.class).newInstance(name);
+      return (int) type.getMethod("getNumber").invoke(signal);
+    } catch (ReflectiveOperationException e) {
+      throw noSignals(e);
+    }
+  }
+
   private @Nullable Object handle(String name, @Nullable Object handler) {
     try {
       Object signal = signalType.getConstructor(String.class).newInstance(name);

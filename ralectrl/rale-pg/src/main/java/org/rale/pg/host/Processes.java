@@ -18,15 +18,13 @@ import java.util.regex.Pattern;
 import org.rale.agentkeys.Text;
 import org.rale.proc.ProcessStatus;
 
-/** Looks at processes through /proc, and signals them. */
+/** Looks at processes through /proc, and kills them. */
 public final class Processes {
   private static final boolean LISTS_CHILDREN = Files.exists(Path.of("/proc/thread-self/children"));
 
   /** A line of /proc/net/tcp in state 01, with its local port and its inode. */
   private static final Pattern ESTABLISHED =
       Pattern.compile(" *\\d+: \\w+:(\\p{XDigit}{4}) \\S+ 01(?: +\\S+){5} +(\\d+)");
-
-  private static final SignalShell SIGNALS = new SignalShell();
 
   private Processes() {}
 
@@ -101,7 +99,7 @@ public final class Processes {
 
   /**
    * Returns the local port of a process's established TCP connection; 0 if it has none, and {@link
-   * Text#UNKNOWN} if /proc does not tell. It reads the kernel's whole table of connections.
+   * Text#UNKNOWN} if /proc does not tell. This reads the kernel's whole table of connections.
    */
   public static long localPort(long pid) {
     Path process = Path.of("/proc/" + pid);
@@ -172,7 +170,7 @@ public final class Processes {
   public static boolean killPostgres(Path data) {
     BooleanSupplier gone = () -> postgres(data).isEmpty();
     List<Long> pids = postgres(data);
-    if (pids.isEmpty() || (signal("QUIT", pids) && await(500, 20, gone))) {
+    if (pids.isEmpty() || (Signal.QUIT.send(pids) && await(500, 20, gone))) {
       return true;
     }
     return await(2500, 20, () -> !killRemaining(data));
@@ -181,7 +179,7 @@ public final class Processes {
   /** Sends SIGKILL to all processes of a data directory, and returns whether any are left. */
   public static boolean killRemaining(Path data) {
     // Stop them first, or the postmaster would replace its children.
-    signal("STOP", postgres(data));
+    Signal.STOP.send(postgres(data));
     postgres(data).forEach(Processes::kill);
     return !postgres(data).isEmpty();
   }
@@ -189,21 +187,6 @@ public final class Processes {
   /** Sends SIGKILL. */
   public static void kill(long pid) {
     ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
-  }
-
-  /**
-   * Sends a signal, such as {@code HUP}.
-   *
-   * @param pids a negative number stands for a process group
-   * @return false if it may not have been sent
-   */
-  public static boolean signal(String name, List<Long> pids) {
-    return pids.isEmpty() || SIGNALS.send(name, pids);
-  }
-
-  /** Prepares {@link #signal}, so that it works even when no process can be started. */
-  public static void prepareSignals() {
-    SIGNALS.send("0", List.of(ProcessHandle.current().pid()));
   }
 
   /** Polls a condition, and returns whether it came to hold within the limit. */

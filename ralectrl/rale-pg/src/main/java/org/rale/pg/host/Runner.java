@@ -89,7 +89,7 @@ public final class Runner {
     StallWatch watch = new StallWatch(patience);
     watch.start(
         () -> Processes.children(process.pid()).stream().mapToLong(gauge::applyAsLong).sum(),
-        () -> Processes.signal("KILL", List.of(-process.pid())));
+        () -> Signal.KILL.sendToGroup(process.pid()));
     try {
       Output output = collect(process, reader);
       return watch.verdict().map(why -> new Output(output.code(), List.of(why))).orElse(output);
@@ -130,12 +130,15 @@ public final class Runner {
     } finally {
       onCancel(null);
       if (cancelled()) {
-        Processes.signal("KILL", List.of(-process.pid()));
+        Signal.KILL.sendToGroup(process.pid());
       }
     }
   }
 
-  /** Sets what ends the current step. It is run at once if the runner is cancelled already. */
+  /**
+   * Sets the action that ends the current step, and runs it at once if the runner is cancelled
+   * already.
+   */
   public synchronized void onCancel(@Nullable Runnable action) {
     abort = action;
     if (cancelled && action != null) {
@@ -156,6 +159,6 @@ public final class Runner {
   /** timeout passes the signal on to its group, followed by SIGCONT, and later by SIGKILL. */
   private static void terminate(Process process) {
     process.toHandle().destroy();
-    Processes.signal("CONT", List.of(process.pid()));
+    Signal.CONT.send(process.pid());
   }
 }

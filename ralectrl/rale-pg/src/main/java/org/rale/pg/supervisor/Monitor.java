@@ -20,6 +20,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.Interval;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Command;
@@ -279,7 +280,7 @@ final class Monitor {
     rememberSenders();
     List<Long> senders = postmaster.walSenders();
     senders.removeIf(pid -> except.contains(senderNames.getOrDefault(pid, "")));
-    Processes.signal("TERM", senders);
+    Signal.TERM.send(senders);
   }
 
   private ServerSample standby(StandbyRow row) throws SQLException {

@@ -9,6 +9,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Segments;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.fencing.Guard;
@@ -63,14 +64,14 @@ final class ServerCommands {
   void detach() throws IOException {
     Postmaster postmaster = monitor.postmaster();
     setFirstIn(postmaster.titled("startup"), "primary_conninfo", "");
-    Processes.signal("TERM", postmaster.titled("walreceiver"));
+    Signal.TERM.send(postmaster.titled("walreceiver"));
   }
 
   /** Like {@link #set}, but these processes are signalled before the session is. */
   private void setFirstIn(List<Long> pids, String name, String value) throws IOException {
     host.data().autoConf().set(name, value);
-    if (!Processes.signal("HUP", pids)) {
-      throw new IOException("could not start a process to signal PostgreSQL");
+    if (!Signal.HUP.send(pids)) {
+      throw new IOException("no permission to signal PostgreSQL");
     }
     set(name, value);
   }

@@ -1,7 +1,6 @@
 package org.rale.pg.rejoin;
 
-import java.util.List;
-import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.SqlSession;
@@ -45,7 +44,7 @@ final class LostWal {
         "its " + process + " is idle",
         () -> server.value("select wait_event_type " + row).equals("Activity"));
     long pid = Long.parseLong(server.value("select pid " + row));
-    Processes.signal("STOP", List.of(pid));
+    Signal.STOP.send(pid);
     return pid;
   }
 

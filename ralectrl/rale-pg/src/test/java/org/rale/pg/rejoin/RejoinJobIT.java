@@ -18,7 +18,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
 import org.rale.pg.host.Disk;
-import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.rules.model.Data;
@@ -223,12 +223,10 @@ final class RejoinJobIT {
 
   /** It logs the running transactions every 15 s. */
   private static void silenceBackgroundWriter(TestServer server) throws Exception {
-    Processes.signal(
-        "STOP",
-        List.of(
-            Long.valueOf(
-                server.value(
-                    "select pid from pg_stat_activity where backend_type = 'background writer'"))));
+    Signal.STOP.send(
+        Long.parseLong(
+            server.value(
+                "select pid from pg_stat_activity where backend_type = 'background writer'")));
   }
 
   private static Path segmentAt(TestServer server, long lsn) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.rale.pg.host.Disk;
-import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
@@ -119,7 +119,7 @@ final class StrayStatusesJobIT {
         session.query("begin; select pg_current_xact_id(); rollback");
       }
       long last = session.row("select pg_snapshot_xmax(pg_current_snapshot())").number() - 1;
-      Processes.signal("CONT", List.of(checkpointer));
+      Signal.CONT.send(checkpointer);
       Path file = server.data().file("pg_xact/0000");
       server.await("pg_xact is written", () -> Files.readAllBytes(file)[(int) last / 4] != 0);
       server.kill();

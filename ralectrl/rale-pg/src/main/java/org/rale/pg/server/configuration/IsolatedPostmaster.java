@@ -9,6 +9,7 @@ import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.Signal;
 
 /** A postmaster in {@link Isolation}. It ends with the thread that has started it. */
 public final class IsolatedPostmaster implements AutoCloseable {
@@ -19,7 +20,7 @@ public final class IsolatedPostmaster implements AutoCloseable {
   private final Process process;
 
   /**
-   * Starts it.
+   * Starts the postmaster.
    *
    * @param command made from {@link #command}
    * @param runner ends every wait when it is canceled
@@ -44,7 +45,7 @@ public final class IsolatedPostmaster implements AutoCloseable {
   }
 
   /**
-   * Waits until it accepts writes or {@link #hasEnded}.
+   * Waits until the postmaster accepts writes or {@link #hasEnded}.
    *
    * @param recovering gets the name of the WAL segment that is being replayed
    * @return false if neither has happened within the limit
@@ -74,16 +75,16 @@ public final class IsolatedPostmaster implements AutoCloseable {
     return lines.contains("ready") && lines.get(0).equals(Long.toString(process.pid()));
   }
 
-  /** Returns whether it has exited, or the runner was canceled. */
+  /** Returns whether the postmaster has exited, or the runner was canceled. */
   public boolean hasEnded() {
     return !process.isAlive() || runner.cancelled();
   }
 
-  /** Shuts it down, however long that takes, and returns whether the shutdown was clean. */
+  /** Shuts the postmaster down, however long that takes, and returns whether it ended cleanly. */
   public boolean stop() {
-    // On a busy machine the signal may not be sent, and the next wait has no limit.
-    Processes.await(
-        UNLIMITED_MS, 10, () -> hasEnded() || Processes.signal("INT", List.of(process.pid())));
+    if (!hasEnded() && Signal.INT.send(process.pid()).failed()) {
+      return false;
+    }
     Processes.await(UNLIMITED_MS, 10, this::hasEnded);
     return !process.isAlive() && process.exitValue() == 0;
   }
@@ -91,7 +92,7 @@ public final class IsolatedPostmaster implements AutoCloseable {
   @Override
   public void close() {
     // Unlike SIGKILL, an immediate shutdown releases the shared memory.
-    if (process.isAlive() && Processes.signal("QUIT", List.of(process.pid()))) {
+    if (process.isAlive() && !Signal.QUIT.send(process.pid()).failed()) {
       Processes.await(10_000, 10, () -> !process.isAlive());
     }
     Processes.killPostgres(directory);

@@ -22,6 +22,7 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.Confinement;
@@ -90,7 +91,7 @@ public final class Guard {
     }
     // Opened for reading too, so that neither opening nor writing waits for a guard.
     this.wake = new RandomAccessFile(fifo.toFile(), "rw");
-    Processes.prepareSignals();
+    Signal.prepare();
   }
 
   /** Returns whether the process is a guard of this state directory, or its subshell. */

@@ -15,6 +15,7 @@ import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.WalDirectory;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.server.session.SqlSession;
@@ -69,10 +70,10 @@ public final class Postmaster {
       status = lines[STATUS_LINE].strip();
     }
     if (reloadWanted) {
-      reloadWanted = !signal("HUP");
+      reloadWanted = !signal(Signal.HUP);
     }
     if (stopWanted && !stopSent) {
-      stopSent = signal("INT");
+      stopSent = signal(Signal.INT);
     }
   }
 
@@ -90,7 +91,7 @@ public final class Postmaster {
 
   /** Begins a smart shutdown, and returns whether the postmaster has done so within this time. */
   public boolean refuseSessions(long limitMs) {
-    return signal("TERM")
+    return signal(Signal.TERM)
         && Processes.await(
             limitMs,
             2,
@@ -102,7 +103,7 @@ public final class Postmaster {
 
   /** Begins an immediate shutdown. Returns false if no signal was sent. */
   public boolean quit() {
-    return signal("QUIT");
+    return signal(Signal.QUIT);
   }
 
   public boolean hasExited() {
@@ -117,7 +118,7 @@ public final class Postmaster {
   /** Requests a promotion as pg_ctl does, without SQL. Returns false if no signal was sent. */
   public boolean promote() throws IOException {
     Disk.overwrite(host.data().file("promote"), "");
-    return Processes.status(pid).parent() == guard && signal("USR1");
+    return Processes.status(pid).parent() == guard && signal(Signal.USR1);
   }
 
   /** Does what pg_terminate_backend does, if the process is a child of this postmaster. */
@@ -139,7 +140,7 @@ public final class Postmaster {
   public void restartArchiver() {
     long current = archiver();
     if (current != 0) {
-      Processes.signal("USR2", List.of(current));
+      Signal.USR2.send(current);
     }
   }
 
@@ -150,7 +151,7 @@ public final class Postmaster {
   public void wakeArchiver() {
     long current = archiver();
     if (current != 0) {
-      Processes.signal("USR1", List.of(current));
+      Signal.USR1.send(current);
     }
   }
 
@@ -339,8 +340,8 @@ public final class Postmaster {
         receiverPort);
   }
 
-  private boolean signal(String name) {
-    return Processes.status(pid).parent() != guard || Processes.signal(name, List.of(pid));
+  private boolean signal(Signal signal) {
+    return Processes.status(pid).parent() != guard || !signal.send(pid).failed();
   }
 
   private String title(long child) {

@@ -11,6 +11,7 @@ import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.server.fencing.CaretakerProcess;
 import org.rale.settings.ReloadRequests;
 
@@ -45,8 +46,8 @@ public final class SignalledReload {
     Root.dropToWrite(lock);
     Path request = Files.createTempFile(directory, "reload.", "");
     try {
-      if (!Processes.signal("HUP", List.of(pid))) {
-        throw new IOException("could not signal process " + pid);
+      if (Signal.HUP.sendEvenToInit(pid).failed()) {
+        throw new IOException("no permission to signal process " + pid);
       }
       Processes.await(
           PATIENCE_MS, POLL_MS, () -> answer(request).isPresent() || !Processes.isProcess(pid));

@@ -23,6 +23,7 @@ import org.rale.agentkeys.Text;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.DrillOptions;
 import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.host.Uptime;
 
 /** Runs scripts/postgresql/guard with sleep in the role of the postmaster. */
@@ -117,8 +118,8 @@ public @Tag("slow") class GuardScriptTest {
   void survivesSighupSigpipeAndMalformedDeadlineButKillsPostmasterOnSigterm() throws Exception {
     long postmaster = startSleeping();
     write("deadline", "1+1");
-    Processes.signal("HUP", List.of(guard.pid()));
-    Processes.signal("PIPE", List.of(guard.pid()));
+    Signal.HUP.send(guard.pid());
+    Signal.PIPE.send(guard.pid());
     long signalled = Uptime.now();
     await(() -> Text.number(Disk.read(state.resolve("armed")).substring(19).strip()) > signalled);
     assertThat(Disk.read(state.resolve("armed"))).startsWith("none ");
@@ -323,7 +324,7 @@ public @Tag("slow") class GuardScriptTest {
   void enforcesTheLeaseEvenIfItsHelperProcessesHang() throws Exception {
     List<Long> family = startWithGrantor();
     long caller = descendant("guard-caller");
-    Processes.signal("STOP", List.of(descendant("guard-helper"), descendant("cat")));
+    Signal.STOP.send(List.of(descendant("guard-helper"), descendant("cat")));
 
     lease(0, 1, "b:1");
     awaitFrozen(family, true);

@@ -12,7 +12,7 @@ import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.SlotClient;
 import org.rale.agentkeys.SlotClient.State;
 import org.rale.pg.host.Disk;
-import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.rules.model.Command;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.supervisor.JobTests;
@@ -68,10 +68,10 @@ final class ClientProgressJobIT {
               && primary.value("select pg_current_wal_flush_lsn()").equals(end);
         });
 
-    Processes.signal("STOP", List.of(receiver.pid()));
+    Signal.STOP.send(receiver.pid());
     primary.insert("missed");
     Until.holds("it is stalled", () -> muchLater(primary).state() == State.STALLED);
-    Processes.signal("CONT", List.of(receiver.pid()));
+    Signal.CONT.send(receiver.pid());
     writeAndAwaitReceipt(primary);
     assertThat(muchLater(primary).state()).isEqualTo(State.STREAMING);
   }

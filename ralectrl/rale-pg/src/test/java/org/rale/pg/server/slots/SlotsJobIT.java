@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ProblemCode;
-import org.rale.pg.host.Processes;
+import org.rale.pg.host.Signal;
 import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
 import org.rale.pg.supervisor.TestCluster;
@@ -161,11 +161,11 @@ final class SlotsJobIT {
     standby.await(
         "its worker sleeps",
         () -> worker.addAll(standby.sql(asleep).stream().map(Long::valueOf).toList()));
-    Processes.signal("STOP", worker);
+    Signal.STOP.send(worker);
 
     primary.sql("select pg_drop_replication_slot('client')");
     awaitEndOfDecoding(primary, standby);
-    Processes.signal("CONT", worker);
+    Signal.CONT.send(worker);
 
     awaitSlots(primary, standby, "synced");
     standby.await(
