@@ -62,6 +62,14 @@ class JavaTrialTest {
   }
 
   @Test
+  void servicesOwnPathComesFirst() throws Exception {
+    properties.put("Environment", "RALE_PG_JAVA_OPTS=-Xss1m PATH=/opt/java/bin");
+    require();
+    assertThat(Files.readAllLines(home.resolve("variables")))
+        .contains("PATH=/opt/java/bin:" + System.getenv("PATH"));
+  }
+
+  @Test
   void optionThatJavaRefusesIsNamedButNoOther() {
     properties.put(
         "Environment",
@@ -116,6 +124,7 @@ class JavaTrialTest {
           -c
         LATER=1
         """);
+    Files.createDirectory(home.resolve("1a.env"));
     Files.writeString(home.resolve("2.env"), "LATER=2");
     properties.put("show-environment", "MANAGER=$'a \\'b\\''\nUNIT=manager\nGONE=1");
     properties.put("Environment", "\"UNIT=a \\\"b\\\" \\$c\" FILE=unit");
