@@ -17,7 +17,7 @@ record Canary(String name, Map<String, String> header, Patch patch) {
   private static final Path RESOURCES = Path.of("src", "test", "resources");
 
   /** The search that follows an outdated hint tries the seeds from 1 to this one. */
-  private static final String SEARCH_LIMIT = "2000";
+  private static final long SEARCH_LIMIT = 2000;
 
   /** The current module's canaries whose names match {@code -Drale.canary}. */
   static List<Canary> selected() throws IOException {
@@ -32,14 +32,12 @@ record Canary(String name, Map<String, String> header, Patch patch) {
   }
 
   /**
-   * Those of {@link #selected} for this run: scripts/lab/jobs has the ones that need PostgreSQL,
-   * and Maven the rest.
+   * Returns the selected canaries that this run can try: scripts/lab/jobs has those of the job
+   * tests, which need PostgreSQL, and Maven has the rest.
    */
   static List<Canary> runnable() throws IOException {
     boolean jobs = System.getProperty("rale.jobs.postgresql") != null;
-    return selected().stream()
-        .filter(each -> each.header.getOrDefault("Test", "").contains("JobIT#") == jobs)
-        .toList();
+    return selected().stream().filter(each -> each.header.containsKey("Test") == jobs).toList();
   }
 
   /** The sorted names of the files in a directory of test resources, without their extension. */
@@ -70,32 +68,31 @@ record Canary(String name, Map<String, String> header, Patch patch) {
     return header.get(key);
   }
 
-  /** The scenario and the test that the header names. Each must catch the bug. */
-  List<Trial> directedTrials() {
-    List<Trial> trials = new ArrayList<>();
-    if (header.containsKey("Scenario")) {
-      trials.add(new Trial.Scenario(field("Scenario")));
-    }
+  /** Returns the runs to try in turn, until one of them catches the bug. */
+  List<Trial> trials() {
     if (header.containsKey("Test")) {
       String[] parts = field("Test").split("#", 2);
-      trials.add(new Trial.UnitTest(parts[0], parts[1]));
+      return List.of(new Trial.JobTest(parts[0], parts[1]));
     }
-    return trials;
-  }
-
-  /** The hinted seeds, then those of the search. */
-  List<Trial> randomTrials() {
-    String[] hint = header.getOrDefault("Seeds", "1").split(" to ");
+    if (header.containsKey("Scenario")) {
+      return List.of(new Trial.Scenario(field("Scenario")));
+    }
+    String[] hint = field("Seeds").split(" to ");
     return LongStream.concat(
             LongStream.rangeClosed(Long.parseLong(hint[0]), Long.parseLong(hint[hint.length - 1])),
-            LongStream.rangeClosed(1, Long.parseLong(header.getOrDefault("Search", SEARCH_LIMIT))))
+            LongStream.rangeClosed(1, SEARCH_LIMIT))
         .distinct()
         .<Trial>mapToObj(seed -> new Trial.Seed(field("Trial"), seed))
         .toList();
   }
 
-  boolean isExpectedJudge(Throwable failure) {
-    return List.of(field("Judges").split(", ")).contains(judge(failure));
+  /** Returns whether the failure counts: any failure of a job test, or that of a named judge. */
+  boolean isCaughtBy(Throwable failure) {
+    return header.containsKey("Test") || judges().contains(judge(failure));
+  }
+
+  List<String> judges() {
+    return List.of(field("Judges").split(", "));
   }
 
   /** The class that threw, relative to org.rale, such as {@code sim.LogMatching}. */

@@ -18,26 +18,30 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks the canaries of the module that runs it, so another module needs only a subclass. */
 @Execution(ExecutionMode.CONCURRENT)
 public class CanaryTest {
-  private static final String CANARIES = "org.rale.canary.Canary#selected";
   private static final Program UNPATCHED = Program.unpatched();
 
   /** Compiles and runs nothing, so every build can afford it. */
   @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
-  @MethodSource(CANARIES)
-  void patchAppliesAndItsHeaderNamesExistingTests(Canary canary) throws IOException {
+  @MethodSource("org.rale.canary.Canary#selected")
+  void patchChangesOnePlaceAndItsHeaderNamesWhatExists(Canary canary) throws IOException {
     assertThat(Program.patchedSources(canary.patch())).isNotEmpty();
+    assertThat(canary.patch().hunks()).as("the places that %s changes", canary).isOne();
     assertThat(canary.header().keySet())
         .as("the header of %s", canary)
-        .contains("Rule", "Bug")
-        .containsAnyOf("Scenario", "Test", "Trial")
-        .isSubsetOf(
-            "Rule", "Bug", "Scenario", "Test", "Trial", "Seeds", "Search", "Judges", "Note");
-    for (Trial trial : canary.directedTrials()) {
-      if (trial instanceof Trial.Scenario scenario) {
-        assertThat(Canary.resources("scenarios", ".scenario")).contains(scenario.name());
-      } else if (trial instanceof Trial.UnitTest test) {
-        assertThat(Program.methods(UNPATCHED.find(test.className()), test.method()))
-            .as("%s, in canary %s", test, canary)
+        .isIn(
+            Set.of("Rule", "Bug", "Trial", "Seeds", "Judges"),
+            Set.of("Rule", "Bug", "Scenario", "Judges"),
+            Set.of("Rule", "Bug", "Test"));
+    switch (canary.trials().getFirst()) {
+      case Trial.Seed _ -> canary.judges().forEach(UNPATCHED::find);
+      case Trial.Scenario(String name) -> {
+        assertThat(Canary.resources("scenarios", ".scenario")).contains(name);
+        canary.judges().forEach(UNPATCHED::find);
+      }
+      case Trial.JobTest(String className, String method) -> {
+        assertThat(className).as("mutation testing covers the other tests").endsWith("JobIT");
+        assertThat(Program.methods(UNPATCHED.find(className), method))
+            .as("the test of %s", canary)
             .isNotEmpty();
       }
     }
@@ -51,24 +55,12 @@ public class CanaryTest {
   @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
   void injectedBugMakesItsTestOrSimulatorFail(Canary canary) throws IOException {
     Program patched = Program.with(canary.patch());
-    for (Trial trial : canary.directedTrials()) {
-      Throwable failure =
-          trial.run(patched).orElseThrow(() -> new AssertionError(trial + " misses " + canary));
-      requireCausedByBug(canary, trial, failure);
-    }
-    if (canary.header().containsKey("Trial")
-        && (canary.directedTrials().isEmpty() || Boolean.getBoolean("rale.canary.judges"))) {
-      search(canary, patched);
-    }
-  }
-
-  private static void search(Canary canary, Program patched) {
     Set<String> otherJudges = new TreeSet<>();
     int runs = 0;
-    for (Trial trial : canary.randomTrials()) {
+    for (Trial trial : canary.trials()) {
       runs++;
       Optional<Throwable> failure = trial.run(patched);
-      if (failure.filter(canary::isExpectedJudge).isPresent()) {
+      if (failure.filter(canary::isCaughtBy).isPresent()) {
         requireCausedByBug(canary, trial, failure.get());
         if (runs > 1) {
           System.out.printf("%s took %d runs; the best hint is \"%s\"%n", canary, runs, trial);
@@ -78,8 +70,8 @@ public class CanaryTest {
       failure.map(Canary::judge).ifPresent(otherJudges::add);
     }
     throw new AssertionError(
-        "%s missed %s in %d seeds; other judges that objected: %s"
-            .formatted(canary.field("Judges"), canary, runs, otherJudges));
+        "%s was missed in %d runs; other judges that objected: %s"
+            .formatted(canary, runs, otherJudges));
   }
 
   private static void requireCausedByBug(Canary canary, Trial trial, Throwable failure) {

@@ -60,12 +60,17 @@ public final class Patch {
     return new Hunk(before.toString(), after.toString());
   }
 
-  /** The files it changes, from the root of the repository. */
+  /** Returns the number of places that the patch changes. */
+  public int hunks() {
+    return byFile.values().stream().mapToInt(List::size).sum();
+  }
+
+  /** Returns the changed files, relative to the root of the repository. */
   public Iterable<String> files() {
     return byFile.keySet();
   }
 
-  /** The file as it is with the patch. */
+  /** Returns the text of a file after the patch. */
   public String applyTo(String file, String source) {
     String patched = source;
     for (Hunk hunk : byFile.getOrDefault(file, List.of())) {

@@ -35,6 +35,7 @@ final class PatchTest {
   @Test
   void hunksApplyRegardlessOfLineNumbers() {
     assertThat(patch.files()).containsExactly("A.java", "B.java");
+    assertThat(patch.hunks()).isEqualTo(3);
     assertThat(patch.applyTo("A.java", "zero\none\ntwo\nthree\nfour\nten\n\nmore\n"))
         .isEqualTo("zero\none\n2\nfour\nten\n\neleven\nmore\n");
     assertThat(patch.applyTo("B.java", "b\n")).isEqualTo("B\n");
@@ -56,10 +57,11 @@ final class PatchTest {
 
   @Test
   void seedSearchStartsWithHintedSeedsAndIsBounded() {
-    Canary canary = Canary.parse("sample", "Trial: rules\nSeeds: 3 to 4\nSearch: 5\n" + TEXT);
-    assertThat(canary.randomTrials())
+    Canary canary = Canary.parse("sample", "Trial: rules\nSeeds: 3 to 4\n" + TEXT);
+    assertThat(canary.trials())
         .map(trial -> ((Trial.Seed) trial).seed())
-        .containsExactly(3L, 4L, 1L, 2L, 5L);
+        .startsWith(3L, 4L, 1L, 2L, 5L)
+        .hasSize(2000);
   }
 
   @Test

@@ -9,12 +9,12 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** One deterministic run that may expose a bug. It prints as it appears in a canary's header. */
+/** One run that may expose a bug. Its text is its line in a canary's header. */
 sealed interface Trial {
   /** Returns the failure, or nothing if the program passes. */
   Optional<Throwable> run(Program program);
 
-  /** A file in ralectrl's src/test/resources/scenarios, without its extension. */
+  /** A file in rale-pg's src/test/resources/scenarios, without its extension. */
   record Scenario(String name) implements Trial {
     @Override
     public Optional<Throwable> run(Program program) {
@@ -27,8 +27,8 @@ sealed interface Trial {
     }
   }
 
-  /** A JUnit test. The class is named relative to org.rale. */
-  record UnitTest(String className, String method) implements Trial {
+  /** A JUnit test on real PostgreSQL. The class is named relative to org.rale. */
+  record JobTest(String className, String method) implements Trial {
     @Override
     public Optional<Throwable> run(Program program) {
       Class<?> type = program.find(className);

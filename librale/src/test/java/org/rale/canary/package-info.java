@@ -1,8 +1,8 @@
 /**
- * Known bugs that are put back, to check that the tests would find them. The program has no
- * switches for this: a canary is a patch in src/test/resources/canary, and {@link
- * org.rale.canary.CanaryTest} compiles the patched sources into memory and runs the test, scenario
- * or simulator that the patch names.
+ * Known bugs that are put back, to check that the judges and the job tests would find them. The
+ * program has no switches for this: a canary is a patch in src/test/resources/canary, and {@link
+ * org.rale.canary.CanaryTest} compiles the patched source into memory and runs the simulator,
+ * scenario or job test that the patch names.
  *
  * <p>The following bugs have no patch, and random runs find them seldom or never. Each was put
  * back, and the unit tests named here failed. Don't weaken these tests: no other test catches these
