@@ -47,7 +47,7 @@ public record Order(String id, Task task, List<String> servers, Map<String, Stri
    *
    * @param revision that of the order
    * @param message what the agent is doing, or why it has failed
-   * @param facts what it has found
+   * @param facts what it has found; see {@link TypedReply}
    * @param warnings at most 20 are kept
    */
   public record Reply(

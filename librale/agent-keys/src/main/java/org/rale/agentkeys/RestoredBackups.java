@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The values of {@link Key#RESTORED_BACKUPS} and {@link Key#UNRESTORABLE_BACKUPS}: {@code version=1
@@ -16,9 +15,6 @@ import java.util.stream.Stream;
  * database, and the second when a restore found its files damaged. The latest backups are kept.
  */
 public final class RestoredBackups {
-  /** The fact of an order's reply that has the labels of such damaged backups. */
-  public static final String FAILURES = "unrestorable";
-
   private static final int MAX_BACKUPS = 100;
   private static final String LABEL = "\\d{8}-\\d{6}F(_\\d{8}-\\d{6}[DI])?";
 
@@ -42,10 +38,10 @@ public final class RestoredBackups {
     return stored(state, Key.UNRESTORABLE_BACKUPS).keySet();
   }
 
-  /** Returns the update that records the {@link #FAILURES} of a reply, if any of them is new. */
+  /** Returns the update that records the damaged backups of a reply, if any of them is new. */
   public static Update recordFailures(ClusterState state, Order.Reply reply, Instant now) {
     List<String> labels =
-        Stream.of(reply.text(FAILURES).split(" "))
+        TypedReply.DamagedBackups.read(reply).labels().stream()
             .filter(label -> label.matches(LABEL) && !failed(state).contains(label))
             .toList();
     return labels.isEmpty() ? Update.NONE : record(state, Key.UNRESTORABLE_BACKUPS, labels, now);

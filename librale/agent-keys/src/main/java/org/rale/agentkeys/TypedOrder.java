@@ -6,16 +6,40 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.rale.agentkeys.TypedReply.ExpiryPlan;
+import org.rale.agentkeys.TypedReply.Nothing;
+import org.rale.agentkeys.TypedReply.PreparedRestore;
+import org.rale.agentkeys.TypedReply.Rehearsal;
+import org.rale.agentkeys.TypedReply.RepositoryCheck;
+import org.rale.agentkeys.TypedReply.RestoreCheck;
+import org.rale.agentkeys.TypedReply.StanzaCheck;
+import org.rale.agentkeys.TypedReply.TakenBackup;
+import org.rale.agentkeys.TypedReply.Verification;
 import org.rale.bytes.MalformedException;
 
 /** The task of an {@link Order} with its arguments. Only this type knows how those are stored. */
 public sealed interface TypedOrder {
   Order toOrder(String id, List<String> servers);
 
-  record CheckRepository(BackupPolicy policy) implements TypedOrder {
+  /**
+   * An order whose reply a command reads.
+   *
+   * @param <R> the type of that reply
+   */
+  sealed interface WithReply<R> extends TypedOrder {
+    /** Reads the reply of a server that has succeeded. */
+    R read(Order.Reply reply, String server) throws MalformedException;
+  }
+
+  record CheckRepository(BackupPolicy policy) implements WithReply<RepositoryCheck> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(id, Order.Task.CHECK_REPOSITORY, servers, Map.of("policy", policy.encode()));
+    }
+
+    @Override
+    public RepositoryCheck read(Order.Reply reply, String server) {
+      return RepositoryCheck.read(reply);
     }
   }
 
@@ -26,15 +50,20 @@ public sealed interface TypedOrder {
     }
   }
 
-  record CheckStanza(BackupPolicy policy) implements TypedOrder {
+  record CheckStanza(BackupPolicy policy) implements WithReply<StanzaCheck> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(id, Order.Task.CHECK_STANZA, servers, Map.of("policy", policy.encode()));
     }
+
+    @Override
+    public StanzaCheck read(Order.Reply reply, String server) {
+      return StanzaCheck.read(reply);
+    }
   }
 
-  /** Asks what would be deleted. */
-  record PlanExpiry(BackupPolicy policy, After after) implements TypedOrder {
+  /** Asks which backups would be deleted. */
+  record PlanExpiry(BackupPolicy policy, After after) implements WithReply<ExpiryPlan> {
     /** The names are stored. */
     public enum After {
       NO_BACKUP,
@@ -56,6 +85,11 @@ public sealed interface TypedOrder {
           servers,
           Map.of("policy", policy.encode(), "expiry-after", Text.word(after)));
     }
+
+    @Override
+    public ExpiryPlan read(Order.Reply reply, String server) {
+      return ExpiryPlan.read(reply);
+    }
   }
 
   record ExpireBackups(BackupPolicy policy) implements TypedOrder {
@@ -73,7 +107,7 @@ public sealed interface TypedOrder {
     }
   }
 
-  record TakeBackup(BackupPolicy policy, boolean full) implements TypedOrder {
+  record TakeBackup(BackupPolicy policy, boolean full) implements WithReply<TakenBackup> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(
@@ -82,12 +116,18 @@ public sealed interface TypedOrder {
           servers,
           Map.of("policy", policy.encode(), "full", Boolean.toString(full)));
     }
+
+    @Override
+    public TakenBackup read(Order.Reply reply, String server) {
+      return TakenBackup.read(reply);
+    }
   }
 
   /**
    * @param label empty for the latest backup
    */
-  record VerifyBackup(BackupPolicy policy, String label, boolean dryRun) implements TypedOrder {
+  record VerifyBackup(BackupPolicy policy, String label, boolean dryRun)
+      implements WithReply<Verification> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(
@@ -95,6 +135,11 @@ public sealed interface TypedOrder {
           Order.Task.VERIFY_BACKUP,
           servers,
           Map.of("policy", policy.encode(), "backup", label, "dry-run", Boolean.toString(dryRun)));
+    }
+
+    @Override
+    public Verification read(Order.Reply reply, String server) {
+      return Verification.read(reply);
     }
   }
 
@@ -135,7 +180,7 @@ public sealed interface TypedOrder {
       boolean force,
       Optional<InPlace> inPlace,
       Source source)
-      implements TypedOrder {
+      implements WithReply<RestoreCheck> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       Map<String, String> arguments =
@@ -182,17 +227,27 @@ public sealed interface TypedOrder {
           inPlace.map(terms -> new InPlace(Optional.empty(), terms.alone())),
           source);
     }
+
+    @Override
+    public RestoreCheck read(Order.Reply reply, String server) throws MalformedException {
+      return RestoreCheck.read(reply, server.equals(leader));
+    }
   }
 
   /**
    * @param reserved the timeline that the restored database begins
    */
-  record PrepareRestore(CheckRestore checked, long reserved) implements TypedOrder {
+  record PrepareRestore(CheckRestore checked, long reserved) implements WithReply<PreparedRestore> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       Map<String, String> arguments = new TreeMap<>(checked.toOrder(id, servers).arguments());
       arguments.put("reserved", Long.toString(reserved));
       return new Order(id, Order.Task.PREPARE_RESTORE, servers, arguments);
+    }
+
+    @Override
+    public PreparedRestore read(Order.Reply reply, String server) {
+      return PreparedRestore.read(reply);
     }
   }
 
@@ -200,7 +255,7 @@ public sealed interface TypedOrder {
    * @param to a major version, or the directory of its programs
    */
   record CheckUpgrade(String leader, Optional<BackupPolicy> policy, String to, boolean inPlace)
-      implements TypedOrder {
+      implements WithReply<Rehearsal> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       Map<String, String> arguments =
@@ -210,20 +265,36 @@ public sealed interface TypedOrder {
       }
       return new Order(id, Order.Task.CHECK_UPGRADE, servers, arguments);
     }
+
+    @Override
+    public Rehearsal read(Order.Reply reply, String server) throws MalformedException {
+      return Rehearsal.read(reply, server.equals(leader));
+    }
   }
 
-  record PrepareUpgrade(CheckUpgrade checked) implements TypedOrder {
+  record PrepareUpgrade(CheckUpgrade checked) implements WithReply<Nothing> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(
           id, Order.Task.PREPARE_UPGRADE, servers, checked.toOrder(id, servers).arguments());
     }
+
+    @Override
+    public Nothing read(Order.Reply reply, String server) {
+      return new Nothing();
+    }
   }
 
-  record FinishUpgrade(Optional<BackupPolicy> policy) implements TypedOrder {
+  /** Ends with a backup if there is a policy. */
+  record FinishUpgrade(Optional<BackupPolicy> policy) implements WithReply<Optional<TakenBackup>> {
     @Override
     public Order toOrder(String id, List<String> servers) {
       return new Order(id, Order.Task.FINISH_UPGRADE, servers, Map.of("policy", encode(policy)));
+    }
+
+    @Override
+    public Optional<TakenBackup> read(Order.Reply reply, String server) {
+      return Optional.of(TakenBackup.read(reply)).filter(taken -> !taken.label().isEmpty());
     }
   }
 

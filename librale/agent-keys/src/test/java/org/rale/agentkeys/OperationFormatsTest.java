@@ -97,11 +97,7 @@ final class OperationFormatsTest {
     String label = "20270101-020000F";
     Order.Reply reply =
         new Order.Reply(
-            1,
-            Order.Reply.State.FAILED,
-            "",
-            Map.of(RestoredBackups.FAILURES, label + " other"),
-            List.of());
+            1, Order.Reply.State.FAILED, "", Map.of("unrestorable", label + " other"), List.of());
 
     ClusterState state =
         States.after(RestoredBackups.recordFailures(States.healthy(), reply, Instant.EPOCH));

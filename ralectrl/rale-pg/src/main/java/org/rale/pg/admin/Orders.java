@@ -13,6 +13,7 @@ import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.ConfigurationReport;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.bytes.MalformedException;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.Failure;
 import org.rale.pg.store.ConfigurationStore;
@@ -71,7 +72,7 @@ public final class Orders implements AutoCloseable {
       throw Failure.failed(
           "the agent of " + String.join(", ", state.missing()) + " is not running",
           "Start it or, if that server is gone, run rale-pg forget --node "
-              + state.missing().get(0)
+              + state.missing().getFirst()
               + ".");
     } else if (state.members().isEmpty()) {
       throw Failure.failed("the cluster has no servers", "Run rale-pg setup first.");
@@ -87,12 +88,40 @@ public final class Orders implements AutoCloseable {
     return state.holder();
   }
 
-  public Order.Reply run(TypedOrder order, String server) throws Failure, InterruptedException {
-    return Objects.requireNonNull(run(order, List.of(server)).get(server));
+  /** Returns when the server has succeeded, and fails if it has not. */
+  public void run(TypedOrder order, String server) throws Failure, InterruptedException {
+    awaitReplies(order, List.of(server));
+  }
+
+  public <R> R ask(TypedOrder.WithReply<R> order, String server)
+      throws Failure, InterruptedException {
+    return Objects.requireNonNull(ask(order, List.of(server)).get(server));
+  }
+
+  /** Runs an order, and returns what each of the servers has found. */
+  public <R> Map<String, R> ask(TypedOrder.WithReply<R> order, List<String> servers)
+      throws Failure, InterruptedException {
+    return read(order, awaitReplies(order, servers));
+  }
+
+  /** Reads the replies of servers that have succeeded, and fails if one is malformed. */
+  public static <R> Map<String, R> read(
+      TypedOrder.WithReply<R> order, Map<String, Order.Reply> replies) throws Failure {
+    Map<String, R> found = new TreeMap<>();
+    for (Map.Entry<String, Order.Reply> each : replies.entrySet()) {
+      try {
+        found.put(each.getKey(), order.read(each.getValue(), each.getKey()));
+      } catch (MalformedException e) {
+        throw Failure.failed(
+            "the reply of %s has %s".formatted(each.getKey(), e.getMessage()),
+            "Install the same release of RALE on all machines.");
+      }
+    }
+    return found;
   }
 
   /** Returns the replies by server when all have succeeded, and fails as soon as one has not. */
-  public Map<String, Order.Reply> run(TypedOrder order, List<String> servers)
+  private Map<String, Order.Reply> awaitReplies(TypedOrder order, List<String> servers)
       throws Failure, InterruptedException {
     requireObedient(servers);
     submit(order.toOrder(id, servers));

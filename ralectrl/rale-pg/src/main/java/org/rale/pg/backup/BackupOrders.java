@@ -9,6 +9,10 @@ import java.util.Optional;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply.ExpiryPlan;
+import org.rale.agentkeys.TypedReply.RepositoryCheck;
+import org.rale.agentkeys.TypedReply.StanzaCheck;
+import org.rale.agentkeys.TypedReply.TakenBackup;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -31,7 +35,8 @@ public final class BackupOrders {
     cluster = run.cluster();
   }
 
-  public void checkRepository(BackupPolicy policy) throws IOException, OperationException {
+  public RepositoryCheck checkRepository(BackupPolicy policy)
+      throws IOException, OperationException {
     Path path = Path.of(policy.path());
     if (policy.location() == BackupPolicy.Location.DIRECTORY) {
       ArchiveCheck.requireWritable(path);
@@ -79,17 +84,15 @@ public final class BackupOrders {
       throw new OperationException(
           "archive_library is set, so another tool archives the WAL", "remove that setting first");
     }
-    run.found(
-        "replaces",
+    boolean replacesCommand =
         !command.isEmpty()
             && !policy.sharesRepositoryWith(ArchiveCommand.shared(command))
-            && !command.matches("(/usr)?(/bin/)?true"));
+            && !command.matches("(/usr)?(/bin/)?true");
     boolean archives = inUse && files.value("archive_mode").matches("on|always");
-    if (!archives && (run.isLocal(cluster.holder()) || cluster.site().state().follows())) {
-      StanzaOwner.check(run, policy);
-    }
-    run.found("timeout", !files.value("archive_timeout").isEmpty());
-    run.found("backups", catalog.ends().size());
+    Optional<RepositoryCheck.OtherOwner> otherOwner =
+        !archives && (run.isLocal(cluster.holder()) || cluster.site().state().follows())
+            ? StanzaOwner.findOther(run, policy)
+            : Optional.empty();
     for (Repository other : Repository.of(tools, policy).all()) {
       if (!other.isFirst() && run.isLocal(cluster.holder())) {
         run.warn(
@@ -97,6 +100,11 @@ public final class BackupOrders {
                 .formatted(other.name(), other.backupHint()));
       }
     }
+    return new RepositoryCheck(
+        replacesCommand,
+        !files.value("archive_timeout").isEmpty(),
+        catalog.ends().size(),
+        otherOwner);
   }
 
   public void createStanza(BackupPolicy policy) throws IOException, OperationException {
@@ -107,7 +115,7 @@ public final class BackupOrders {
     }
   }
 
-  public void checkStanza(BackupPolicy policy) throws IOException, OperationException {
+  public StanzaCheck checkStanza(BackupPolicy policy) throws IOException, OperationException {
     // A following site gets its stanza at the promotion.
     if (!cluster.site().state().follows()
         && !Repository.of(tools, policy).catalog().belongsTo(cluster.system())) {
@@ -115,22 +123,23 @@ public final class BackupOrders {
           "the primary's stanza is not visible through %s".formatted(policy.path()),
           "all servers need the same repository, such as an NFS mount");
     }
-    loadArchiveSettings();
+    return new StanzaCheck(loadArchiveSettings());
   }
 
   /**
-   * Has PostgreSQL read an edit of these settings that nobody has reloaded, and reports its
-   * archive_mode.
+   * Has PostgreSQL read an edit of these settings that nobody has reloaded, and returns its
+   * archive_mode if it answers.
    */
-  private void loadArchiveSettings() {
+  private Optional<String> loadArchiveSettings() {
+    Optional<String> mode = Optional.empty();
     ServerConfiguration files = ServerConfiguration.ofData(host.data().path());
     try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
-      run.found("archive-mode", setting(session, "archive_mode"));
+      mode = Optional.of(setting(session, "archive_mode"));
       // While archive_mode is off, the first reads "(disabled)".
       for (String name : List.of("archive_command", "archive_library", "restore_command")) {
         if (!setting(session, name).equals(files.unescaped(name))) {
           session.change("select pg_reload_conf()");
-          return;
+          break;
         }
       }
     } catch (SQLException e) {
@@ -140,6 +149,7 @@ public final class BackupOrders {
         run.warn("could not check the settings for archiving: " + SqlSession.describe(e));
       }
     }
+    return mode;
   }
 
   private static String setting(SqlSession session, String name) throws SQLException {
@@ -148,8 +158,8 @@ public final class BackupOrders {
         .text();
   }
 
-  public void planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
-    run.found("plan", String.join("\n", backupRun(order.policy()).plan(order.after())));
+  public ExpiryPlan planExpiry(TypedOrder.PlanExpiry order) throws IOException, OperationException {
+    return new ExpiryPlan(backupRun(order.policy()).plan(order.after()));
   }
 
   /** Recovery knows that it has reached a time only when it finds a later commit. */
@@ -163,7 +173,8 @@ public final class BackupOrders {
     backupRun(policy).expire();
   }
 
-  public void takeBackup(BackupPolicy given, boolean full) throws IOException, OperationException {
+  public TakenBackup takeBackup(BackupPolicy given, boolean full)
+      throws IOException, OperationException {
     // A restored store may name a stanza that gets no WAL any more.
     BackupPolicy policy =
         Branches.archivesTo(given, host)
@@ -176,8 +187,7 @@ public final class BackupOrders {
                 full ? BackupRun.Occasion.REQUEST_FOR_FULL : BackupRun.Occasion.REQUEST,
                 Optional.empty(),
                 run::progress);
-    run.found("backup", backup.label());
-    run.found("ended", backup.ended().getEpochSecond());
+    return new TakenBackup(backup.label(), backup.ended().getEpochSecond());
   }
 
   private BackupRun backupRun(BackupPolicy policy) {

@@ -6,11 +6,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.rale.agentkeys.Position;
-import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.TypedReply.Recovery;
 import org.rale.pg.backup.RestorePlan.Stop;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.Disk;
@@ -33,7 +34,7 @@ final class BackupRecovery {
     ELSEWHERE,
     /** On the disks of the server's database, which it will replace. */
     BESIDE,
-    /** Likewise, by an {@link Overwrite}. */
+    /** On those disks too, by an {@link Overwrite} of that database. */
     IN_PLACE
   }
 
@@ -53,7 +54,6 @@ final class BackupRecovery {
   private final OrderContext run;
   private final Host host;
   private final Staging staging;
-  private final List<String> unrestorable = new ArrayList<>();
 
   /** Where the recovery of the staged database has ended; 0 if there is no such database. */
   private long reached;
@@ -74,12 +74,12 @@ final class BackupRecovery {
   }
 
   /** Leaves the database in {@link Staging#database}, shut down. */
-  void run() throws IOException, OperationException {
+  Recovery run() throws IOException, OperationException {
     List<Catalog.Backup> backups = new ArrayList<>(plan.backups());
     List<Catalog.Backup> fallback = List.of();
     boolean replayed = false;
-    for (; ; backups.remove(0)) {
-      Catalog.Backup backup = backups.get(0);
+    for (; ; backups.removeFirst()) {
+      Catalog.Backup backup = backups.getFirst();
       try {
         fetch(backup);
         // Each attempt may take hours, and the cause may be in the WAL. So a failure from here on
@@ -97,9 +97,9 @@ final class BackupRecovery {
                 .filter(each -> each.begin() < backup.begin())
                 .filter(Predicate.not(fallback::contains))
                 .toList());
-        recover(backup);
-        restore.report(backup);
-        break;
+        Recovery result = recover(backup);
+        restore.warnOfDamage(backup);
+        return result;
       } catch (OperationException e) {
         if (reached > 0 && reached < plan.required()) {
           // An earlier backup would need the same WAL.
@@ -144,8 +144,7 @@ final class BackupRecovery {
       repository.tablespaces(backup);
       // Damage in a copy of the repository must not be reported, because its labels are the same.
       if (repository.isFirst() && !restore.mayBeCopy) {
-        unrestorable.add(backup.label());
-        run.found(RestoredBackups.FAILURES, String.join(" ", unrestorable));
+        run.foundDamaged(backup.label());
       }
       throw new OperationException(
           "the backup %s is damaged in the repository (%s)".formatted(backup.label(), e.reason()),
@@ -176,7 +175,7 @@ final class BackupRecovery {
     return tablespaces;
   }
 
-  private void recover(Catalog.Backup backup) throws IOException, OperationException {
+  private Recovery recover(Catalog.Backup backup) throws IOException, OperationException {
     StagedRecovery.Result result = replay(plan.lineage(), backup, plan.stop());
     if (!plan.stop().isExact()
         && !(result.halfDropped().isEmpty() && result.unopened().isEmpty())) {
@@ -220,18 +219,16 @@ final class BackupRecovery {
               + " is disabled, because it could take the original cluster's rows: if that cluster"
               + " no longer runs, use ALTER SUBSCRIPTION ... ENABLE");
     }
-    run.found("lsn", Position.format(result.ended().lsn()));
     // Concurrent commits can be out of order, and a restore to the reported time must have them
     // all.
     Instant latest =
         branches.events.lastCommit(plan.lineage(), backup.begin(), result.ended().lsn()).time();
-    run.found(
-        "last-commit",
-        result
-            .lastCommit()
-            .map(time -> (time.isAfter(latest) ? time : latest).toString())
-            .orElse(""));
-    run.found("began", backup.began());
+    return new Recovery(
+        backup.label(),
+        backup.bytes(),
+        Position.format(result.ended().lsn()),
+        result.lastCommit().map(time -> time.isAfter(latest) ? time : latest),
+        Optional.of(backup.began()));
   }
 
   private StagedRecovery.Result replay(Lineage lineage, Catalog.Backup backup, Stop stop)

@@ -14,6 +14,7 @@ import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply.Recovery;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.ControlFile;
@@ -87,14 +88,15 @@ public final class InPlaceRestore {
     }
   }
 
-  /** Reports what the plan of a restore in place must say about this server. */
-  static void check(OrderContext run, TypedOrder.InPlace terms) throws IOException {
-    run.found("archived", isArchived(run, terms));
+  /** Warns of the risks on this server, and returns whether its database {@link #isArchived}. */
+  static boolean check(OrderContext run, TypedOrder.InPlace terms) throws IOException {
+    boolean archived = isArchived(run, terms);
     if (!Passfile.password(run.host().settings()).isEmpty()) {
       run.warn(
           "if the agent needs its password, and that was changed after the target, the restore"
               + " fails after it has overwritten the data");
     }
+    return archived;
   }
 
   /** Plans a restore of the present database. */
@@ -104,11 +106,11 @@ public final class InPlaceRestore {
       RestorePlan plan = RestorePlan.choose(latest(run), restore.branches());
       List<String> present =
           Disk.list(run.host().data().file("pg_tblspc")).stream().map(Disk::name).toList();
-      if (!restore.tablespaces(plan.backups().get(0)).keySet().containsAll(present)) {
+      if (!restore.tablespaces(plan.backups().getFirst()).keySet().containsAll(present)) {
         throw new OperationException(
             "a tablespace is newer than the last backup", "run rale-pg backup take");
       }
-      requireBackupSinceLastTablespace(run.host(), plan.backups().get(0));
+      requireBackupSinceLastTablespace(run.host(), plan.backups().getFirst());
       return plan;
     }
   }
@@ -184,7 +186,6 @@ public final class InPlaceRestore {
           ConfigurationCheck.beforeRestore(
               run.host(), run.tools().runner(), run.staging().file("trial"), force);
     } catch (OperationException e) {
-
       run.warn("could not test the configuration: " + e.text());
     }
     if (fault.isPresent()) {
@@ -215,7 +216,7 @@ public final class InPlaceRestore {
     List<String> labels = List.of(Disk.read(run.staging().file(BACKUPS)).split("\n"));
     var target =
         new RestorePlan.Target(
-            checked.time().orElse(Instant.MAX), labels.get(0), checked.timeline());
+            checked.time().orElse(Instant.MAX), labels.getFirst(), checked.timeline());
     try (Restore restore = new Restore(run, host, checked.policy(), target, checked.source())) {
       Branches branches = restore.branches();
       BackupRecovery recovery =
@@ -223,9 +224,9 @@ public final class InPlaceRestore {
               branches,
               restore.choose(branches).withBackups(labels),
               copy(ownSettings, checked.force()));
-      recovery.run();
+      Recovery result = recovery.run();
       recovery.tryStart();
-      logResult();
+      log(result);
     }
   }
 
@@ -234,17 +235,14 @@ public final class InPlaceRestore {
         BackupRecovery.Place.IN_PLACE, order.reserved(), ownSettings, force);
   }
 
-  private void logResult() {
-    run.succeed();
-    Order.Reply result = run.reply();
-    result.warnings().forEach(host.log()::warn);
-    String commit = result.text("last-commit");
+  private void log(Recovery result) {
+    run.conclude().forEach(host.log()::warn);
     host.log()
         .info(
             "recovered the backup %s up to %s"
                 .formatted(
-                    result.text("backup"),
-                    commit.isEmpty() ? result.text("lsn") : "the commit at " + commit));
+                    result.backup(),
+                    result.lastCommit().map(time -> "the commit at " + time).orElse(result.lsn())));
   }
 
   /**
@@ -265,7 +263,6 @@ public final class InPlaceRestore {
   }
 
   private boolean tryFormer(BackupPolicy archive) throws IOException, OperationException {
-
     Disk.unmark(run.staging().file(KEPT));
     // Without this room, a recovery that has filled the disk could not be given up.
     Path ballast = run.staging().file("ballast");
@@ -275,14 +272,14 @@ public final class InPlaceRestore {
       Branches branches = restore.branches();
       RestorePlan plan = RestorePlan.asFarAsPossible(latest(run), branches);
       recovery = restore.recovery(branches, plan, copy(/* ownSettings= */ true, /* force= */ true));
-      recovery.run();
+      Recovery result = recovery.run();
       Disk.deleteEntry(ballast);
       if (!keepsPromise(plan, recovery.reached())) {
         throw new OperationException(
             "it lacks commits, because the archive's WAL after %s is missing or damaged"
                 .formatted(Position.format(recovery.reached())));
       }
-      logResult();
+      log(result);
       return true;
     } catch (OperationException e) {
       if (run.tools().runner().cancelled()) {

@@ -4,12 +4,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Order;
-import org.rale.agentkeys.RestoredBackups;
 import org.rale.agentkeys.TaskProgress;
+import org.rale.agentkeys.TypedReply;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.data.Staging;
@@ -18,7 +17,7 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.session.Tools;
 
 /**
- * What the work for one {@link Order} uses, and what it has found. Any thread may ask for its
+ * What the work for one {@link Order} uses, and what it has to report. Any thread may ask for its
  * reply.
  */
 public final class OrderContext {
@@ -27,7 +26,7 @@ public final class OrderContext {
   private final long revision;
   private final ClusterState cluster;
   private final Tools tools;
-  private final Map<String, String> facts = new TreeMap<>();
+  private final List<String> damaged = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private volatile Order.Reply reply;
 
@@ -78,14 +77,24 @@ public final class OrderContext {
     return reply;
   }
 
-  public void succeed() {
-    reply = new Order.Reply(revision, Order.Reply.State.DONE, "", facts, warnings);
+  public void succeed(TypedReply found) {
+    end(Order.Reply.State.DONE, "", found);
   }
 
   public void fail(String reason) {
-    Map<String, String> lasting = new TreeMap<>(facts);
-    lasting.keySet().retainAll(List.of(RestoredBackups.FAILURES));
-    reply = new Order.Reply(revision, Order.Reply.State.FAILED, reason, lasting, warnings);
+    end(Order.Reply.State.FAILED, reason, new TypedReply.Nothing());
+  }
+
+  private void end(Order.Reply.State state, String message, TypedReply found) {
+    Map<String, String> facts = found.toFacts();
+    new TypedReply.DamagedBackups(damaged).write(facts);
+    reply = new Order.Reply(revision, state, message, facts, warnings);
+  }
+
+  /** Ends a part of the work to which no order belongs, and returns the warnings so far. */
+  public List<String> conclude() {
+    succeed(new TypedReply.Nothing());
+    return reply.warnings();
   }
 
   public void progress(String activity) {
@@ -97,8 +106,9 @@ public final class OrderContext {
     meter.accept(measure);
   }
 
-  public void found(String name, Object value) {
-    facts.put(name, value.toString());
+  /** Reports that a backup's files are damaged, whether or not the work succeeds. */
+  void foundDamaged(String label) {
+    damaged.add(label);
   }
 
   public void warn(String warning) {

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.rale.agentkeys.BackupPolicy;
@@ -14,6 +15,12 @@ import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Site;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply.Choice;
+import org.rale.agentkeys.TypedReply.History;
+import org.rale.agentkeys.TypedReply.PreparedRestore;
+import org.rale.agentkeys.TypedReply.Recovery;
+import org.rale.agentkeys.TypedReply.RestoreCheck;
+import org.rale.agentkeys.TypedReply.Verification;
 import org.rale.pg.backup.BackupRecovery.Copy;
 import org.rale.pg.backup.BackupRecovery.Place;
 import org.rale.pg.host.Disk;
@@ -101,40 +108,48 @@ public final class Restore implements AutoCloseable {
   }
 
   /** Chooses the history and the backup, and checks that this server has room for it. */
-  public static void check(OrderContext run, TypedOrder.CheckRestore order)
+  public static RestoreCheck check(OrderContext run, TypedOrder.CheckRestore order)
       throws IOException, OperationException {
     if (order.source() == TypedOrder.Source.GUESSED) {
       Stanzas.requireOnlyChoice(run, order.policy());
     }
+    boolean leads = run.isLocal(order.leader());
+    Optional<Choice> choice = Optional.empty();
+    Recovery planned;
     try (Restore restore = of(run, order)) {
-      restore.requireRoom(
-          run.isLocal(order.leader())
-              ? restore.choose(restore.latestBranches()).backups()
-              : restore.likelyBackups(),
-          order);
+      if (leads) {
+        Branches branches = restore.latestBranches();
+        RestorePlan plan = restore.choose(branches);
+        choice = Optional.of(restore.describe(branches, plan));
+        planned = restore.requireRoom(plan.backups(), order);
+      } else {
+        planned = restore.requireRoom(restore.likelyBackups(), order);
+      }
       // The warnings of a recovery in place reach only the agent's log.
-      if (restore.mayBeCopy && order.inPlace().isPresent() && run.isLocal(order.leader())) {
+      if (restore.mayBeCopy && order.inPlace().isPresent() && leads) {
         run.warn(
             "any subscriptions in the backup will be disabled, because they could take the original"
                 + " cluster's rows");
       }
     }
-    if (order.inPlace().isPresent() && run.isLocal(order.leader())) {
-      InPlaceRestore.check(run, order.inPlace().get());
-    }
-    run.found("slots", String.join(",", ClientSlots.onDisk(run.host(), run.cluster())));
+    Optional<Boolean> archived =
+        order.inPlace().isPresent() && leads
+            ? Optional.of(InPlaceRestore.check(run, order.inPlace().get()))
+            : Optional.empty();
+    return new RestoreCheck(
+        planned, choice, archived, ClientSlots.onDisk(run.host(), run.cluster()));
   }
 
   /** Only the server that leads the cutover recovers the backup. The others will clone it. */
-  public static void prepare(OrderContext run, TypedOrder.PrepareRestore order)
+  public static PreparedRestore prepare(OrderContext run, TypedOrder.PrepareRestore order)
       throws IOException, OperationException {
     run.staging().begin(run.host().version());
     try (Restore restore = of(run, order.checked())) {
-      restore.stage(order);
+      return restore.stage(order);
     }
   }
 
-  public static void verify(OrderContext run, TypedOrder.VerifyBackup order)
+  public static Verification verify(OrderContext run, TypedOrder.VerifyBackup order)
       throws IOException, OperationException {
     try (Restore restore =
         new Restore(
@@ -144,27 +159,38 @@ public final class Restore implements AutoCloseable {
             new RestorePlan.Target(Instant.MAX, order.label(), 0))) {
       Branches branches = restore.branches();
       RestorePlan plan = restore.chooseToVerify(branches);
-      restore.report(plan.backups().get(0));
-      FreeSpace.besideServer(
-              run.host().data(), "free up space, or name a directory on another disk with --into")
-          .require(plan.backups().get(0).bytes(), Map.of());
-      if (!order.dryRun()) {
-        try {
-          restore
-              .recovery(
-                  branches,
-                  plan,
-                  new Copy(Place.SCRATCH, 0, restore.hasSettings(), /* force= */ false))
-              .run();
-        } finally {
-          run.staging().discard();
-        }
+      Verification planned =
+          restore.requireScratchRoom(
+              plan, "free up space, or name a directory on another disk with --into");
+      if (order.dryRun()) {
+        return planned;
+      }
+      try {
+        Copy copy = new Copy(Place.SCRATCH, 0, restore.hasSettings(), /* force= */ false);
+        return new Verification(restore.recovery(branches, plan, copy).run(), planned.history());
+      } finally {
+        run.staging().discard();
       }
     }
   }
 
+  /**
+   * Checks the room for a copy that will not replace the database, and returns what is planned.
+   *
+   * @param remedy what to do if there is too little
+   */
+  Verification requireScratchRoom(RestorePlan plan, String remedy)
+      throws IOException, OperationException {
+    Catalog.Backup backup = plan.backups().getFirst();
+    warnOfDamage(backup);
+    FreeSpace.besideServer(host.data(), remedy).require(backup.bytes(), Map.of());
+    return new Verification(Recovery.planned(backup.label(), backup.bytes()), history(plan));
+  }
+
   RestorePlan chooseToVerify(Branches branches) throws IOException, OperationException {
-    return report(RestorePlan.toVerify(target.label(), branches, admitted.get(0)));
+    RestorePlan plan = RestorePlan.toVerify(target.label(), branches, admitted.getFirst());
+    warnOfEarlyEnd(plan);
+    return plan;
   }
 
   RestorePlan choose(Branches branches) throws IOException, OperationException {
@@ -177,7 +203,8 @@ public final class Restore implements AutoCloseable {
     if (target.timeline() == 0) {
       plan.otherHistories(branches).forEach(run::warn);
     }
-    return report(plan);
+    warnOfEarlyEnd(plan);
+    return plan;
   }
 
   private OperationException refusal(OperationException cause) {
@@ -187,14 +214,18 @@ public final class Restore implements AutoCloseable {
         : cause;
   }
 
-  private void stage(TypedOrder.PrepareRestore order) throws IOException, OperationException {
+  private PreparedRestore stage(TypedOrder.PrepareRestore order)
+      throws IOException, OperationException {
     boolean ownSettings = hasSettings() && (ownDatabase || order.checked().keepSettings());
     boolean inPlace = order.checked().inPlace().isPresent();
     long former = inPlace ? order.reserved() - 1 : 0;
+    Optional<Choice> choice = Optional.empty();
+    Recovery result;
     if (run.isLocal(order.checked().leader())) {
       Branches branches = latestBranches();
       RestorePlan plan = choose(branches);
-      requireRoom(plan.backups(), order.checked());
+      choice = Optional.of(describe(branches, plan));
+      result = requireRoom(plan.backups(), order.checked());
       if (inPlace) {
         InPlaceRestore.prepare(run, order, plan, ownSettings);
       } else {
@@ -203,17 +234,18 @@ public final class Restore implements AutoCloseable {
                 branches,
                 plan,
                 new Copy(Place.BESIDE, order.reserved(), ownSettings, order.checked().force()));
-        recovery.run();
+        result = recovery.run();
         recovery.tryStart();
       }
-      former = branches.candidates().size() == 1 ? branches.candidates().get(0).timeline() : 0;
+      former = branches.candidates().size() == 1 ? branches.candidates().getFirst().timeline() : 0;
     } else {
-      requireRoom(likelyBackups(), order.checked());
+      result = requireRoom(likelyBackups(), order.checked());
     }
     Disk.replace(staging.file(StanzaOwner.RESTORED_BY), StanzaOwner.local(host, run.cluster()));
     staging.complete(
         new Staging.Plan(
             run.id(), Cutover.Kind.RESTORE, host.programs(), former, ownSettings, inPlace));
+    return new PreparedRestore(result, choice);
   }
 
   /** The other servers can't make the choice, because the latest WAL is yet to be archived. */
@@ -228,11 +260,11 @@ public final class Restore implements AutoCloseable {
   }
 
   ArchivedWal readArchive() throws IOException, OperationException {
-    return new ArchivedWal(stanza, catalog, database(), admitted.get(0).ended());
+    return new ArchivedWal(stanza, catalog, database(), admitted.getFirst().ended());
   }
 
   private Catalog.Database database() {
-    return admitted.get(0).database();
+    return admitted.getFirst().database();
   }
 
   private boolean hasSettings() {
@@ -246,10 +278,7 @@ public final class Restore implements AutoCloseable {
 
   private Branches latestBranches() throws IOException, OperationException {
     archiveLatestWal();
-    Branches branches = branches();
-    run.found("system", database().system());
-    run.found("highest", branches.archive.timelines().last());
-    return branches;
+    return branches();
   }
 
   private void archiveLatestWal() throws IOException {
@@ -263,17 +292,23 @@ public final class Restore implements AutoCloseable {
     }
   }
 
-  private RestorePlan report(RestorePlan plan) {
-    run.found("timeline", plan.lineage().timeline());
-    run.found(
-        "history",
+  private Choice describe(Branches branches, RestorePlan plan) {
+    return new Choice(database().system(), branches.archive.timelines().last(), history(plan));
+  }
+
+  private static History history(RestorePlan plan) {
+    return new History(
+        plan.lineage().timeline(),
         plan.lineage().wal().forks().stream()
-            .filter(fork -> fork.lsn() >= plan.backups().get(0).begin())
+            .filter(fork -> fork.lsn() >= plan.backups().getFirst().begin())
             .map(fork ->
                 "timeline %d up to %s, then "
                     .formatted(fork.timeline(), Position.format(fork.lsn())))
-            .collect(Collectors.joining("", "", "timeline " + plan.lineage().timeline())));
-    plan.lastCommit().ifPresent(commit -> run.found("last-archived", Period.format(commit.time())));
+            .collect(Collectors.joining("", "", "timeline " + plan.lineage().timeline())),
+        plan.lastCommit().map(commit -> Period.format(commit.time())));
+  }
+
+  private void warnOfEarlyEnd(RestorePlan plan) {
     if (plan.stop().isExact()
         && plan.lastCommit()
             .map(WalEvents.Event::time)
@@ -287,12 +322,9 @@ public final class Restore implements AutoCloseable {
               : "the archive has no commit after the target, so the recovery ends with the last one"
                   + " that it has");
     }
-    return plan;
   }
 
-  void report(Catalog.Backup backup) {
-    run.found("backup", backup.label());
-    run.found("bytes", backup.bytes());
+  void warnOfDamage(Catalog.Backup backup) {
     if (backup.damaged()) {
       run.warn(
           "the backup " + backup.label() + " has corrupt pages, and so will the restored database");
@@ -305,8 +337,8 @@ public final class Restore implements AutoCloseable {
                     .formatted(backup.label(), reason)));
   }
 
-  /** Checks the room for the first backup whose manifest can be read. */
-  private void requireRoom(List<Catalog.Backup> backups, TypedOrder.CheckRestore order)
+  /** Checks the room for the first backup whose manifest can be read, and plans its recovery. */
+  private Recovery requireRoom(List<Catalog.Backup> backups, TypedOrder.CheckRestore order)
       throws IOException, OperationException {
     staging.requireExchangeable();
     for (Catalog.Backup backup : backups) {
@@ -332,9 +364,10 @@ public final class Restore implements AutoCloseable {
                     + " link to")
             .require(backup.bytes(), tablespaces);
       }
-      report(backup);
-      return;
+      warnOfDamage(backup);
+      return Recovery.planned(backup.label(), backup.bytes());
     }
+    throw new IllegalArgumentException("no backup");
   }
 
   Map<String, Path> tablespaces(Catalog.Backup backup) throws IOException, OperationException {

@@ -10,6 +10,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedReply.Recovery;
+import org.rale.agentkeys.TypedReply.Verification;
 import org.rale.pg.config.Sibling;
 import org.rale.pg.host.DataLayout;
 import org.rale.pg.host.Disk;
@@ -17,7 +19,6 @@ import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
 import org.rale.pg.host.Processes;
 import org.rale.pg.host.Runner;
-import org.rale.pg.server.data.FreeSpace;
 import org.rale.pg.server.data.PrivateServer;
 import org.rale.pg.server.session.Tools;
 
@@ -31,6 +32,7 @@ public final class SideCopy implements AutoCloseable {
   private static final int MAX_PATH = 80;
 
   private static final String LOST_AND_FOUND = "lost+found";
+  private static final String MORE_ROOM = "free up space, or choose a directory on another disk";
 
   private final OrderContext run;
   private final Host host;
@@ -129,7 +131,8 @@ public final class SideCopy implements AutoCloseable {
   }
 
   /**
-   * It goes by the contents, since a spare machine knows no paths, and a bind mount has another.
+   * Returns whether a directory has a database, a tablespace, WAL or a repository. Its contents
+   * decide, since a spare machine knows no paths, and a bind mount has another.
    */
   private static boolean isOccupied(Path directory) throws IOException {
     return Files.exists(directory.resolve("PG_VERSION"))
@@ -177,24 +180,19 @@ public final class SideCopy implements AutoCloseable {
 
   /** What the copy is for. */
   public enum Purpose {
-    /** It is deleted once it has opened. */
+    /** The copy is deleted once it has opened. */
     VERIFY,
-    /** It is left running. */
+    /** The copy is left running. */
     OPEN
   }
 
-  /** Reports the backup and the history, and checks the room. It writes nothing. */
-  public void check(Purpose purpose) throws IOException, OperationException {
-    var _ = plan(purpose);
+  /** Chooses the backup and the history, and checks the room, without writing anything. */
+  public Verification check(Purpose purpose) throws IOException, OperationException {
+    return restore.requireScratchRoom(plan(purpose), MORE_ROOM);
   }
 
   private RestorePlan plan(Purpose purpose) throws IOException, OperationException {
-    RestorePlan plan =
-        purpose == Purpose.VERIFY ? restore.chooseToVerify(branches) : restore.choose(branches);
-    restore.report(plan.backups().get(0));
-    FreeSpace.besideServer(host.data(), "free up space, or choose a directory on another disk")
-        .require(plan.backups().get(0).bytes(), Map.of());
-    return plan;
+    return purpose == Purpose.VERIFY ? restore.chooseToVerify(branches) : restore.choose(branches);
   }
 
   /**
@@ -202,8 +200,9 @@ public final class SideCopy implements AutoCloseable {
    *
    * @param force accepts a result in which a database does not open
    */
-  public void make(Purpose purpose, boolean force) throws IOException, OperationException {
+  public Verification make(Purpose purpose, boolean force) throws IOException, OperationException {
     RestorePlan plan = plan(purpose);
+    Verification planned = restore.requireScratchRoom(plan, MORE_ROOM);
     Path data = host.data().path();
     Path directory = Disk.parent(data);
     requireUsable(directory, List.of());
@@ -213,18 +212,20 @@ public final class SideCopy implements AutoCloseable {
     Path state = Files.createDirectory(host.settings().stateDirectory());
     boolean open = false;
     try {
-      restore
-          .recovery(
-              branches,
-              plan,
-              new BackupRecovery.Copy(
-                  BackupRecovery.Place.ELSEWHERE, 0, /* ownSettings= */ false, force))
-          .run();
+      Recovery result =
+          restore
+              .recovery(
+                  branches,
+                  plan,
+                  new BackupRecovery.Copy(
+                      BackupRecovery.Place.ELSEWHERE, 0, /* ownSettings= */ false, force))
+              .run();
       if (purpose == Purpose.OPEN) {
         Disk.rename(run.staging().database(), data);
         start(directory.resolve("data.log"));
         open = true;
       }
+      return new Verification(result, planned.history());
     } catch (OperationException e) {
       // The log is about to be deleted, and the reason has its complaints.
       String seeLog = "see " + PrivateServer.logFile(host);

@@ -7,6 +7,7 @@ import java.util.function.LongFunction;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Position;
+import org.rale.agentkeys.TypedReply.RepositoryCheck.OtherOwner;
 import org.rale.pg.host.Disk;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.OperationException;
@@ -63,23 +64,23 @@ public final class StanzaOwner {
   }
 
   /**
-   * Reports the latest history of a stanza that another cluster has used, as the fact "original".
-   * An idle cluster leaves the same traces as a dead one, so only an administrator can tell which
-   * it is.
+   * Returns the other cluster that has used a stanza, if there is one. An idle cluster leaves the
+   * same traces as a dead one, so only an administrator can tell which it is.
    *
    * @throws OperationException if this cluster could not use the stanza even then
    */
-  static void check(OrderContext run, BackupPolicy policy) throws IOException, OperationException {
+  static Optional<OtherOwner> findOther(OrderContext run, BackupPolicy policy)
+      throws IOException, OperationException {
     String own = local(run.host(), run.cluster());
     if (own.isEmpty()) {
-      return;
+      return Optional.empty();
     }
     Stanza stanza = new Stanza(run.tools(), policy, run::warn);
     Catalog catalog = stanza.catalog();
     String system = run.cluster().system();
     if (!catalog.belongsTo(system)) {
       requireSection(run, policy);
-      return;
+      return Optional.empty();
     }
     Catalog.Database database = catalog.current().orElseThrow();
     ArchivedWal archive = new ArchivedWal(stanza, catalog, database);
@@ -92,7 +93,7 @@ public final class StanzaOwner {
     String archived = archive.hasHistory(latest) ? archive.history(latest) : ownFile.apply(latest);
     if ((catalog.backups().isEmpty() && archive.isEmpty())
         || TimelineHistory.cluster(archived, system).equals(own)) {
-      return;
+      return Optional.empty();
     }
     long firstOwn =
         TimelineHistory.parse(history).stream()
@@ -111,8 +112,10 @@ public final class StanzaOwner {
       List<TimelineHistory.Restore> restores = TimelineHistory.restores(history);
       Optional<Lineage> continued =
           restores.isEmpty() ? Optional.empty() : branches.continuedAfter(restores.getLast());
-      run.found("original", branches.describe(continued.orElse(branches.candidates().getLast())));
-      run.found("idle", continued.isEmpty());
+      return Optional.of(
+          new OtherOwner(
+              branches.describe(continued.orElse(branches.candidates().getLast())),
+              continued.isEmpty()));
     }
   }
 

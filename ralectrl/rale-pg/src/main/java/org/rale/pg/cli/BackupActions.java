@@ -4,18 +4,22 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
-import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.TypedOrder;
 import org.rale.agentkeys.TypedOrder.PlanExpiry;
 import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.agentkeys.TypedReply.Recovery;
+import org.rale.agentkeys.TypedReply.RepositoryCheck;
+import org.rale.agentkeys.TypedReply.TakenBackup;
+import org.rale.agentkeys.TypedReply.Verification;
 import org.rale.agentkeys.diagnosis.Diagnosis;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
@@ -76,9 +80,9 @@ record BackupActions(
         inUse
             && state.get(Key.LAST_BACKUP).number() > 0
             && !hasGap(running.getOrDefault(primary, Map.of()), Diagnosis.of(state).about(primary));
-    Collection<Order.Reply> checks;
+    Collection<RepositoryCheck> checks;
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      checks = orders.run(new TypedOrder.CheckRepository(wanted), servers).values();
+      checks = orders.ask(new TypedOrder.CheckRepository(wanted), servers).values();
     }
     if (!dialog.arguments.force()) {
       requireNoOtherUse(checks);
@@ -97,7 +101,7 @@ record BackupActions(
                 "archive_mode=on",
                 "archive_command=" + policy.archiveCommand(),
                 "restore_command=" + policy.restoreCommand()));
-    if (checks.stream().noneMatch(each -> each.text("timeout").equals("true"))) {
+    if (checks.stream().noneMatch(RepositoryCheck::hasTimeout)) {
       change.add("archive_timeout=60");
     }
     List<String> plan =
@@ -108,7 +112,7 @@ record BackupActions(
                         : "Archive")
                     + " the WAL in the stanza %s of %s."
                         .formatted(policy.stanza(), policy.path())));
-    if (checks.stream().anyMatch(each -> !each.text("original").isEmpty())) {
+    if (checks.stream().anyMatch(each -> each.otherOwner().isPresent())) {
       plan.add("TAKE OVER the stanza of another cluster, which must never archive there again.");
     }
     // A server that is being cloned reports no settings, and starts with the new ones anyway.
@@ -160,7 +164,7 @@ record BackupActions(
     }
     try (Orders orders = new Orders(admin, dialog::warn)) {
       orders.run(new TypedOrder.CreateStanza(policy), primary);
-      orders.run(new TypedOrder.CheckStanza(policy), servers);
+      orders.ask(new TypedOrder.CheckStanza(policy), servers);
     }
     configure(change, restarts);
     requireArchiveMode(policy, servers, restarts);
@@ -178,7 +182,7 @@ record BackupActions(
         report(
             dialog,
             admin,
-            orders.run(
+            orders.ask(
                 new TypedOrder.TakeBackup(StoredPolicy.forOrder(policy, held), /* full= */ false),
                 Orders.primary(admin.state())));
       }
@@ -193,22 +197,22 @@ record BackupActions(
   }
 
   /** Fails if another cluster uses the stanza, or if this cluster uses another archive. */
-  static void requireNoOtherUse(Collection<Order.Reply> checks) throws Failure {
-    for (Order.Reply check : checks) {
-      if (!check.text("original").isEmpty()) {
-        boolean idle = check.text("idle").equals("true");
+  static void requireNoOtherUse(Collection<RepositoryCheck> checks) throws Failure {
+    for (RepositoryCheck check : checks) {
+      if (check.otherOwner().isPresent()) {
+        RepositoryCheck.OtherOwner owner = check.otherOwner().get();
         throw Failure.failed(
-                idle
+                owner.idle()
                     ? "the stanza belongs to another cluster, which may still run even if it is"
                         + " silent"
                     : "another cluster has archived commits in this stanza since this database was"
                         + " restored",
                 "For a copy, choose an unused --stanza. To confirm that the other cluster is"
                     + " permanently gone, and take over its backups, add --force.")
-            .with(List.of("The archive has " + check.text("original") + "."));
+            .with(List.of("The archive has " + owner.history() + "."));
       }
     }
-    if (checks.stream().anyMatch(each -> each.text("replaces").equals("true"))) {
+    if (checks.stream().anyMatch(RepositoryCheck::replacesCommand)) {
       throw Failure.failed(
           "another archive_command is in use, and its archive would get no more WAL",
           "To replace it, add --force.");
@@ -216,10 +220,10 @@ record BackupActions(
   }
 
   /** Leaves the rest to the agent of the site's next primary. */
-  private void record(BackupPolicy policy, boolean held, Collection<Order.Reply> checks)
+  private void record(BackupPolicy policy, boolean held, Collection<RepositoryCheck> checks)
       throws Failure {
     admin.enableBackups(policy, held);
-    if (checks.stream().allMatch(each -> each.number("backups") == 0)) {
+    if (checks.stream().allMatch(each -> each.backups() == 0)) {
       // The agent creates a stanza only for a site without a backup on record.
       admin.recordBackup(0);
     }
@@ -274,8 +278,8 @@ record BackupActions(
   private List<String> withoutArchiveMode(BackupPolicy policy, List<String> servers)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      return orders.run(new TypedOrder.CheckStanza(policy), servers).entrySet().stream()
-          .filter(each -> each.getValue().text("archive-mode").equals("off"))
+      return orders.ask(new TypedOrder.CheckStanza(policy), servers).entrySet().stream()
+          .filter(each -> each.getValue().archiveMode().equals(Optional.of("off")))
           .map(Map.Entry::getKey)
           .toList();
     }
@@ -296,8 +300,8 @@ record BackupActions(
   }
 
   /** A number that nobody chose for this stanza applies only if that is known to be empty. */
-  static BackupPolicy adopt(BackupPolicy policy, Collection<Order.Reply> checks) {
-    long backups = checks.stream().mapToLong(each -> each.number("backups")).max().orElseThrow();
+  static BackupPolicy adopt(BackupPolicy policy, Collection<RepositoryCheck> checks) {
+    long backups = checks.stream().mapToLong(RepositoryCheck::backups).max().orElseThrow();
     return backups == 0 ? policy : policy.withKeep(0);
   }
 
@@ -305,7 +309,7 @@ record BackupActions(
   static List<String> expiry(Dialog dialog, ClusterAdmin admin, PlanExpiry order, String server)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      return orders.run(order, server).lines("plan");
+      return orders.ask(order, server).steps();
     }
   }
 
@@ -364,17 +368,17 @@ record BackupActions(
         report(
             dialog,
             admin,
-            orders.run(
+            orders.ask(
                 new TypedOrder.TakeBackup(StoredPolicy.forOrder(policy, hold.holds()), full),
                 primary));
       }
     }
   }
 
-  static void report(Dialog dialog, ClusterAdmin admin, Order.Reply taken) throws Failure {
-    admin.recordBackup(taken.number("ended"));
-    dialog.json.field("backup", taken.text("backup"));
-    dialog.say("The backup " + taken.text("backup") + " is complete.");
+  static void report(Dialog dialog, ClusterAdmin admin, TakenBackup taken) throws Failure {
+    admin.recordBackup(taken.ended());
+    dialog.json.field("backup", taken.label());
+    dialog.say("The backup " + taken.label() + " is complete.");
   }
 
   private void verify(BackupPolicy policy) throws Failure, InterruptedException {
@@ -394,28 +398,33 @@ record BackupActions(
     }
     List<String> words = dialog.arguments.operands();
     String label = words.size() > 1 ? words.get(1) : "";
-    Order.Reply reply;
+    Recovery planned;
     try (Orders orders = new Orders(admin, dialog::warn)) {
-      reply = orders.run(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ true), server);
+      planned =
+          orders
+              .ask(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ true), server)
+              .recovery();
     }
     if (dialog.agree(
         "Verify the backup?",
         List.of(
             "On %s, restore the backup %s (%s) into a scratch directory."
-                .formatted(server, reply.text("backup"), Text.size(reply.number("bytes"))),
+                .formatted(server, planned.backup(), Text.size(planned.bytes())),
             "Replay the archived WAL there, open the database, and delete it again."))) {
+      Verification result;
       try (Orders orders = new Orders(admin, dialog::warn)) {
-        reply = orders.run(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ false), server);
+        result =
+            orders.ask(new TypedOrder.VerifyBackup(policy, label, /* dryRun= */ false), server);
       }
       dialog
           .json
-          .field("backup", reply.text("backup"))
+          .field("backup", result.recovery().backup())
           .field("server", server)
-          .field("timeline", reply.number("timeline"))
-          .field("lsn", reply.text("lsn"));
-      admin.recordRestore(reply.text("backup"));
-      dialog.say(RestoreOutput.verified(reply));
-      RestoreOutput.reportLastCommit(dialog, reply);
+          .field("timeline", result.history().timeline())
+          .field("lsn", result.recovery().lsn());
+      admin.recordRestore(result.recovery().backup());
+      dialog.say(RestoreOutput.verified(result));
+      RestoreOutput.reportLastCommit(dialog, result.recovery());
     }
   }
 }

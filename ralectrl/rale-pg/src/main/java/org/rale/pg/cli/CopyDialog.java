@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import org.rale.agentkeys.BackupPolicy;
-import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Text;
+import org.rale.agentkeys.TypedReply.Verification;
 import org.rale.client.connection.Deadline;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
@@ -149,27 +149,27 @@ final class CopyDialog {
 
   private void make(OrderContext run, SideCopy copy, Optional<Instant> time)
       throws Failure, IOException, OperationException {
-    copy.check(purpose);
-    Order.Reply plan = result(run);
+    Verification plan = copy.check(purpose);
+    run.conclude().forEach(dialog::warn);
     dialog
         .json
         .field("directory", directory.toString())
-        .field("timeline", plan.number("timeline"))
+        .field("timeline", plan.history().timeline())
         .field("target", time.map(Instant::toString).orElse("latest"));
     if (!dialog.show(
         List.of(
             "Recover the backup %s (%s) in %s, along timeline %d, up to %s."
                 .formatted(
-                    plan.text("backup"),
-                    Text.size(plan.number("bytes")),
+                    plan.recovery().backup(),
+                    Text.size(plan.recovery().bytes()),
                     directory,
-                    plan.number("timeline"),
+                    plan.history().timeline(),
                     time.map(RestoreTarget::format).orElse("the end of the archive")),
             purpose == Purpose.VERIFY
                 ? "Open the database, and delete it again."
                 : "Leave that copy running, with only a socket in that directory. The cluster is"
                     + " not changed."))) {
-      dialog.json.field("backup", plan.text("backup"));
+      dialog.json.field("backup", plan.recovery().backup());
       return;
     }
     working = true;
@@ -178,31 +178,24 @@ final class CopyDialog {
           cancel(run, "the command was interrupted");
           Processes.await(CLEANUP_MS, 20, () -> !working);
         });
-    Thread watcher = new Thread(() -> watch(run), "copy");
-    watcher.setDaemon(true);
-    watcher.start();
+    Thread.ofPlatform().name("copy").daemon().start(() -> watch(run));
+    Verification result;
     try {
-      copy.make(purpose, dialog.arguments.force());
+      result = copy.make(purpose, dialog.arguments.force());
     } catch (OperationException e) {
       throw cancellation.isEmpty() ? e : new OperationException(cancellation);
     } finally {
       working = false;
       onSignal.cancel();
     }
-    Order.Reply reply = result(run);
-    dialog.json.field("backup", reply.text("backup")).field("lsn", reply.text("lsn"));
-    RestoreOutput.reportLastCommit(dialog, reply);
+    run.conclude().forEach(dialog::warn);
+    dialog.json.field("backup", result.recovery().backup()).field("lsn", result.recovery().lsn());
+    RestoreOutput.reportLastCommit(dialog, result.recovery());
     if (purpose == Purpose.VERIFY) {
-      dialog.say(RestoreOutput.verified(reply));
+      dialog.say(RestoreOutput.verified(result));
     } else {
       printCommands(run.host());
     }
-  }
-
-  private Order.Reply result(OrderContext run) {
-    run.succeed();
-    run.reply().warnings().forEach(dialog::warn);
-    return run.reply();
   }
 
   private void watch(OrderContext run) {

@@ -11,11 +11,12 @@ import org.rale.agentkeys.BackupHold;
 import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
-import org.rale.agentkeys.Order;
 import org.rale.agentkeys.RestoreGoal;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.TypedOrder;
 import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.agentkeys.TypedReply.Recovery;
+import org.rale.agentkeys.TypedReply.TakenBackup;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.CutoverControl;
@@ -162,17 +163,17 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
       CutoverControl control = new CutoverControl(orders);
       long reserved = control.reserveTimeline(found.highest());
       var preparation = new TypedOrder.PrepareRestore(found.settle(restore), reserved);
-      Order.Reply prepared =
-          Objects.requireNonNull(prepare(orders, preparation, servers).get(leader));
+      Recovery prepared =
+          Objects.requireNonNull(prepare(orders, preparation, servers).get(leader)).recovery();
       if (plan.method() == Cutover.Method.BESIDE) {
-        dialog.json.field("restored_backup", prepared.text("backup"));
+        dialog.json.field("restored_backup", prepared.backup());
         RestoreOutput.reportLastCommit(dialog, prepared);
       }
       Cutover cutover = plan.toCutover(orders.id, state, repetition.fingerprint());
       control.begin(state, cutover, reserved);
       complete(orders, cutover);
       admin.recordRestore(
-          plan.method() == Cutover.Method.BESIDE ? prepared.text("backup") : found.backup());
+          plan.method() == Cutover.Method.BESIDE ? prepared.backup() : found.backup());
     }
     if (!found.system().equals(state.system())) {
       dialog.warn(
@@ -305,20 +306,21 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
   }
 
   /** No order is held while the administrator reads the plan. */
-  private Map<String, Order.Reply> check(TypedOrder order, List<String> servers)
+  private <R> Map<String, R> check(TypedOrder.WithReply<R> order, List<String> servers)
       throws Failure, InterruptedException {
     try (Orders orders = new Orders(admin, dialog::warn)) {
       return prepare(orders, order, servers);
     }
   }
 
-  private static Map<String, Order.Reply> prepare(
-      Orders orders, TypedOrder order, List<String> servers) throws Failure, InterruptedException {
+  private static <R> Map<String, R> prepare(
+      Orders orders, TypedOrder.WithReply<R> order, List<String> servers)
+      throws Failure, InterruptedException {
     orders.ifInterrupted(
         "the database was not stopped or changed. The agents discard what they have prepared, so"
             + " there is no need for --cancel");
     try {
-      return orders.run(order, servers);
+      return orders.ask(order, servers);
     } catch (Failure e) {
       throw Failure.failed(
           e.text(),
@@ -334,9 +336,9 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     dialog.say("The %s database runs on %s.".formatted(upgrade ? "upgraded" : "restored", primary));
     try {
       if (upgrade) {
-        Order.Reply reply = orders.run(new TypedOrder.FinishUpgrade(policy()), primary);
-        if (!reply.text("backup").isEmpty()) {
-          BackupActions.report(dialog, admin, reply);
+        Optional<TakenBackup> taken = orders.ask(new TypedOrder.FinishUpgrade(policy()), primary);
+        if (taken.isPresent()) {
+          BackupActions.report(dialog, admin, taken.get());
         }
       }
       control.finish(cutover);

@@ -2,11 +2,11 @@ package org.rale.pg.cli;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
-import org.rale.agentkeys.Order;
 import org.rale.agentkeys.TypedOrder;
-import org.rale.client.output.Failure;
+import org.rale.agentkeys.TypedReply.Choice;
+import org.rale.agentkeys.TypedReply.RestoreCheck;
 
 /**
  * What the agents have found in the check before a restore.
@@ -28,20 +28,20 @@ record RestoreFindings(
     Optional<String> lastArchived,
     boolean archived,
     List<String> slots) {
-  static RestoreFindings of(Map<String, Order.Reply> replies, String leader) throws Failure {
-    Facts found = Facts.of(replies, leader);
+  static RestoreFindings of(Map<String, RestoreCheck> checks, String leader) {
+    RestoreCheck found = Objects.requireNonNull(checks.get(leader));
+    Choice choice = found.choice().orElseThrow();
     return new RestoreFindings(
-        found.text("backup"),
-        found.number("bytes"),
-        found.text("system"),
-        found.number("timeline"),
-        found.number("highest"),
-        found.text("history"),
-        found.optional("last-archived"),
-        found.optional("archived").equals(Optional.of("true")),
-        replies.values().stream()
-            .flatMap(each -> Stream.of(each.text("slots").split(",")))
-            .filter(name -> !name.isEmpty())
+        found.planned().backup(),
+        found.planned().bytes(),
+        choice.system(),
+        choice.history().timeline(),
+        choice.highest(),
+        choice.history().description(),
+        choice.history().lastArchived(),
+        found.archived().orElse(false),
+        checks.values().stream()
+            .flatMap(each -> each.slots().stream())
             .distinct()
             .sorted()
             .toList());

@@ -1,33 +1,33 @@
 package org.rale.pg.cli;
 
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
-import org.rale.agentkeys.Order;
+import java.util.Optional;
+import org.rale.agentkeys.TypedReply.Recovery;
+import org.rale.agentkeys.TypedReply.Verification;
 
 /** Says how far a restore or a verification has come. */
 final class RestoreOutput {
   private RestoreOutput() {}
 
-  static String verified(Order.Reply reply) {
+  static String verified(Verification result) {
     return "The backup %s was restored and opened, with the WAL up to %s on timeline %d."
-        .formatted(reply.text("backup"), reply.text("lsn"), reply.number("timeline"));
+        .formatted(
+            result.recovery().backup(), result.recovery().lsn(), result.history().timeline());
   }
 
-  static void reportLastCommit(Dialog dialog, Order.Reply reply) {
-    String commit = reply.text("last-commit");
-    try {
-      String time =
-          RestoreTarget.format(Instant.parse(commit.isEmpty() ? reply.text("began") : commit));
-      dialog.say(
-          "The last commit that the recovery of %s reached was %s."
-              .formatted(
-                  reply.text("backup"),
-                  commit.isEmpty() ? "before that backup began, at " + time : "at " + time));
-      if (!commit.isEmpty()) {
-        dialog.json.field("last_commit", commit);
-      }
-    } catch (DateTimeParseException e) {
+  static void reportLastCommit(Dialog dialog, Recovery recovery) {
+    Optional<Instant> commit = recovery.lastCommit();
+    Optional<Instant> time = commit.or(recovery::began);
+    if (time.isEmpty()) {
       dialog.warn("the agent does not report the last commit: upgrade RALE there");
+      return;
     }
+    dialog.say(
+        "The last commit that the recovery of %s reached was %s %s."
+            .formatted(
+                recovery.backup(),
+                commit.isEmpty() ? "before that backup began, at" : "at",
+                RestoreTarget.format(time.get())));
+    commit.ifPresent(at -> dialog.json.field("last_commit", at.toString()));
   }
 }

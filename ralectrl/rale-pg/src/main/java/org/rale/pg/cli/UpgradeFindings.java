@@ -1,8 +1,9 @@
 package org.rale.pg.cli;
 
 import java.util.Map;
-import org.rale.agentkeys.Order;
+import java.util.Objects;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply.Rehearsal;
 import org.rale.client.output.Failure;
 
 /**
@@ -13,21 +14,20 @@ import org.rale.client.output.Failure;
  *     archive
  */
 record UpgradeFindings(long from, long to, long seconds, boolean overwritesArchive) {
-  static UpgradeFindings of(Map<String, Order.Reply> replies, TypedOrder.CheckUpgrade order)
+  static UpgradeFindings of(Map<String, Rehearsal> rehearsals, TypedOrder.CheckUpgrade order)
       throws Failure {
-    Facts found = Facts.of(replies, order.leader());
-    long from = found.number("from");
-    long to = found.number("to");
-    boolean overwrites = false;
-    for (String server : replies.keySet()) {
-      Facts each = Facts.of(replies, server);
-      if (each.number("from") != from || each.number("to") != to) {
+    Rehearsal found = Objects.requireNonNull(rehearsals.get(order.leader()));
+    for (Rehearsal each : rehearsals.values()) {
+      if (each.from() != found.from() || each.to() != found.to()) {
         throw Failure.failed(
             "the servers have different versions of PostgreSQL, now or in " + order.to(),
             "Install the same on all.");
       }
-      overwrites |= from != to && !each.text("overwrites").equals("false");
     }
-    return new UpgradeFindings(from, to, from == to ? 0 : found.number("seconds"), overwrites);
+    return new UpgradeFindings(
+        found.from(),
+        found.to(),
+        found.seconds().orElse(0),
+        rehearsals.values().stream().anyMatch(Rehearsal::overwritesArchive));
   }
 }

@@ -2,10 +2,12 @@ package org.rale.pg.jobs;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
 import org.rale.agentkeys.Order;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.backup.BackupOrders;
 import org.rale.pg.backup.OrderContext;
@@ -53,8 +55,7 @@ public final class OrderRun implements Runnable {
   public void run() {
     String failure;
     try {
-      dispatch();
-      context.succeed();
+      context.succeed(dispatch());
       return;
     } catch (OperationException e) {
       failure = e.text();
@@ -66,7 +67,7 @@ public final class OrderRun implements Runnable {
     context.fail(cancellation.isEmpty() ? failure : cancellation);
   }
 
-  private void dispatch() throws IOException, OperationException, SQLException {
+  private TypedReply dispatch() throws IOException, OperationException, SQLException {
     ClusterState cluster = context.cluster();
     // A standby that is overwritten, and has lost its source, can only be restored.
     boolean stranded = !cluster.hasPrimary() && context.host().data().isOverwritten();
@@ -82,35 +83,40 @@ public final class OrderRun implements Runnable {
           "see rale-pg list");
     }
     BackupOrders backups = new BackupOrders(context);
-    if (typed instanceof TypedOrder.CheckRepository check) {
-      backups.checkRepository(check.policy());
-    } else if (typed instanceof TypedOrder.CreateStanza create) {
-      backups.createStanza(create.policy());
-    } else if (typed instanceof TypedOrder.CheckStanza check) {
-      backups.checkStanza(check.policy());
-    } else if (typed instanceof TypedOrder.TakeBackup backup) {
-      backups.takeBackup(backup.policy(), backup.full());
-    } else if (typed instanceof TypedOrder.PlanExpiry plan) {
-      backups.planExpiry(plan);
-    } else if (typed instanceof TypedOrder.ExpireBackups expire) {
-      backups.expire(expire.policy());
-    } else if (typed instanceof TypedOrder.ArchiveWal archive) {
-      backups.archiveWal(archive.policy());
-    } else if (typed instanceof TypedOrder.VerifyBackup verify) {
-      Restore.verify(context, verify);
-    } else if (typed instanceof TypedOrder.CheckRestore check) {
-      warnOfBadPages("a backup of it may have them too, and the standbys' copies are replaced");
-      Restore.check(context, check);
-    } else if (typed instanceof TypedOrder.PrepareRestore prepare) {
-      Restore.prepare(context, prepare);
-    } else if (typed instanceof TypedOrder.CheckUpgrade check) {
-      warnOfBadPages("the upgraded database keeps them, and no standby can clone it");
-      new Upgrade(context, check).rehearse();
-    } else if (typed instanceof TypedOrder.PrepareUpgrade prepare) {
-      new Upgrade(context, prepare.checked()).prepare();
-    } else {
-      Upgrade.finish(context, ((TypedOrder.FinishUpgrade) typed).policy());
-    }
+    return switch (typed) {
+      case TypedOrder.CheckRepository(BackupPolicy policy) -> backups.checkRepository(policy);
+      case TypedOrder.CreateStanza(BackupPolicy policy) -> {
+        backups.createStanza(policy);
+        yield new TypedReply.Nothing();
+      }
+      case TypedOrder.CheckStanza(BackupPolicy policy) -> backups.checkStanza(policy);
+      case TypedOrder.TakeBackup(BackupPolicy policy, boolean full) ->
+          backups.takeBackup(policy, full);
+      case TypedOrder.PlanExpiry plan -> backups.planExpiry(plan);
+      case TypedOrder.ExpireBackups(BackupPolicy policy) -> {
+        backups.expire(policy);
+        yield new TypedReply.Nothing();
+      }
+      case TypedOrder.ArchiveWal(BackupPolicy policy) -> {
+        backups.archiveWal(policy);
+        yield new TypedReply.Nothing();
+      }
+      case TypedOrder.VerifyBackup verify -> Restore.verify(context, verify);
+      case TypedOrder.CheckRestore check -> {
+        warnOfBadPages("a backup of it may have them too, and the standbys' copies are replaced");
+        yield Restore.check(context, check);
+      }
+      case TypedOrder.PrepareRestore prepare -> Restore.prepare(context, prepare);
+      case TypedOrder.CheckUpgrade check -> {
+        warnOfBadPages("the upgraded database keeps them, and no standby can clone it");
+        yield new Upgrade(context, check).rehearse();
+      }
+      case TypedOrder.PrepareUpgrade prepare -> {
+        new Upgrade(context, prepare.checked()).prepare();
+        yield new TypedReply.Nothing();
+      }
+      case TypedOrder.FinishUpgrade finish -> Upgrade.finish(context, finish.policy());
+    };
   }
 
   private static boolean changesRepository(TypedOrder order) {

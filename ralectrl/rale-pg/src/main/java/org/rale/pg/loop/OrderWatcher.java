@@ -19,6 +19,7 @@ import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.RestoredBackups;
+import org.rale.agentkeys.TypedReply.TakenBackup;
 import org.rale.agentkeys.Update;
 import org.rale.client.output.Failure;
 import org.rale.pg.backup.BackupTimer;
@@ -94,7 +95,7 @@ final class OrderWatcher {
     if (run != null && run.reply().revision() != wanted.revision()) {
       run.cancel("the command has ended");
       // Only a new backup is likely to have cured something.
-      if (run.reply().number("ended") > 0) {
+      if (TakenBackup.read(run.reply()).ended() > 0) {
         timer.forget();
       } else {
         timer.lookAgain();

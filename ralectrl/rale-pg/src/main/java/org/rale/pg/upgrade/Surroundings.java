@@ -18,7 +18,8 @@ final class Surroundings {
 
   private Surroundings() {}
 
-  static void report(OrderContext run) throws IOException {
+  /** Warns of those places, and returns whether the new version could overwrite archived files. */
+  static boolean check(OrderContext run) throws IOException {
     DataDirectory data = run.host().data();
     boolean mixes = mixesVersions(ServerConfiguration.ofData(data.path()));
     if (mixes) {
@@ -26,10 +27,6 @@ final class Surroundings {
           "unless your archiver keeps the versions apart, the new one writes into the old one's WAL"
               + " archive: see \"The WAL archive\" in operate/UPGRADE.md");
     }
-    // The segments' numbers go on rising, but the timelines begin again. The first has no file.
-    long timeline =
-        Math.max(run.cluster().position().timeline(), run.cluster().get(Key.TIMELINE).number());
-    run.found("overwrites", mixes && timeline > 1);
     List<Path> places = new ArrayList<>(List.of(data.path(), Disk.real(data.path())));
     data.layout().links().forEach(link -> places.add(link.target()));
     int version = run.host().version();
@@ -41,6 +38,10 @@ final class Surroundings {
                 ("the upgraded database stays in %s, although that is named after the old"
                         + " version: do not delete it when you remove PostgreSQL %s")
                     .formatted(directory, version)));
+    // The segments' numbers go on rising, but the timelines begin again. The first has no file.
+    long timeline =
+        Math.max(run.cluster().position().timeline(), run.cluster().get(Key.TIMELINE).number());
+    return mixes && timeline > 1;
   }
 
   /** Returns whether WAL is archived to a place that is not known to depend on the version. */

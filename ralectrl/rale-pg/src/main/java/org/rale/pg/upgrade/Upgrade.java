@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,6 +20,8 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.Text;
 import org.rale.agentkeys.TypedOrder;
+import org.rale.agentkeys.TypedReply;
+import org.rale.agentkeys.TypedReply.Rehearsal;
 import org.rale.pg.backup.ArchiveCheck;
 import org.rale.pg.backup.BackupOrders;
 import org.rale.pg.backup.BackupTimer;
@@ -131,24 +134,28 @@ public final class Upgrade {
     return found;
   }
 
-  /** Leaves nothing behind. It reports only the versions if the server has the new one already. */
-  public void rehearse() throws IOException, OperationException, SQLException {
-    run.found("from", host.version());
-    run.found("to", version);
-    if (version == host.version()) {
-      return;
+  /**
+   * Checks and rehearses the upgrade, unless the server has the new version already, and leaves
+   * nothing behind.
+   */
+  public Rehearsal rehearse() throws IOException, OperationException, SQLException {
+    int from = host.version();
+    if (version == from) {
+      return new Rehearsal(from, version, /* overwritesArchive= */ false, OptionalLong.empty());
     }
     try {
       check();
-      Surroundings.report(run);
+      boolean overwritesArchive = Surroundings.check(run);
+      OptionalLong seconds = OptionalLong.empty();
       if (leads) {
         warnOfLosses();
         Path copy = copySchema();
         run.progress("rehearsing pg_upgrade on a copy of the schema");
         long began = System.nanoTime();
         new PgUpgrade(run.tools(), after).link(copy, staging.database());
-        run.found("seconds", Duration.ofNanos(System.nanoTime() - began).toSeconds() + 1);
+        seconds = OptionalLong.of(Duration.ofNanos(System.nanoTime() - began).toSeconds() + 1);
       }
+      return new Rehearsal(from, version, overwritesArchive, seconds);
     } finally {
       staging.discard();
     }
@@ -180,7 +187,7 @@ public final class Upgrade {
   }
 
   /** On the upgraded primary, refreshes the statistics, and takes a backup if those are enabled. */
-  public static void finish(OrderContext run, Optional<BackupPolicy> policy)
+  public static TypedReply finish(OrderContext run, Optional<BackupPolicy> policy)
       throws IOException, OperationException {
     if (policy.isPresent()) {
       // No WAL is archived before the stanza knows the new database.
@@ -198,9 +205,9 @@ public final class Upgrade {
     if (!output.succeeded()) {
       throw new OperationException("vacuumdb failed: " + output.error());
     }
-    if (policy.isPresent()) {
-      new BackupOrders(run).takeBackup(policy.get(), /* full= */ false);
-    }
+    return policy.isPresent()
+        ? new BackupOrders(run).takeBackup(policy.get(), /* full= */ false)
+        : new TypedReply.Nothing();
   }
 
   /**
@@ -279,7 +286,7 @@ public final class Upgrade {
 
   private void initdb(Tools tools, Path directory)
       throws IOException, OperationException, SQLException {
-    Template old = run.query(SqlSession.DATABASE, PROPERTIES).get(0).as(Template.class);
+    Template old = run.query(SqlSession.DATABASE, PROPERTIES).getFirst().as(Template.class);
     List<String> command =
         new ArrayList<>(
             List.of(

@@ -214,9 +214,7 @@ final class BackupRecoveryJobIT {
       RestorePlan plan = restore.choose(restore.branches());
       var branches =
           new Branches(restore.readArchive(), new FixedEvents(commits), Optional.empty());
-      restore.recovery(branches, plan, SCRATCH).run();
-      restore.run.succeed();
-      return Instant.parse(restore.run.reply().text("last-commit"));
+      return restore.recovery(branches, plan, SCRATCH).run().lastCommit().orElseThrow();
     }
   }
 

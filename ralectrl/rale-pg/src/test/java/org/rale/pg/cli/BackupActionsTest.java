@@ -16,6 +16,7 @@ import org.rale.agentkeys.Order;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.TypedOrder.Source;
+import org.rale.agentkeys.TypedReply.RepositoryCheck;
 import org.rale.client.output.Failure;
 
 final class BackupActionsTest {
@@ -39,9 +40,8 @@ final class BackupActionsTest {
 
   @Test
   void stanzaOfARunningOriginalIsRefused() throws Failure {
-    var standby = new Order.Reply(1, Order.Reply.State.DONE, "", Map.of(), List.of());
-    var primary =
-        new Order.Reply(1, Order.Reply.State.DONE, "", Map.of("original", "timeline 1"), List.of());
+    var standby = check(Map.of());
+    var primary = check(Map.of("original", "timeline 1"));
 
     BackupActions.requireNoOtherUse(List.of(standby));
     assertThatThrownBy(() -> BackupActions.requireNoOtherUse(List.of(standby, primary)))
@@ -71,6 +71,10 @@ final class BackupActionsTest {
     new StoredPolicy(stored, BackupHold.DIFFERS).requireCurrentStanza(dialog("--keep", "3"));
   }
 
+  private static RepositoryCheck check(Map<String, String> facts) {
+    return RepositoryCheck.read(new Order.Reply(1, Order.Reply.State.DONE, "", facts, List.of()));
+  }
+
   private static Dialog dialog(String option, String value) {
     return new Dialog(
         new ParsedCommand("backup", Path.of(""), Map.of(option, value), List.of()),
@@ -81,11 +85,8 @@ final class BackupActionsTest {
   @CsvSource({"0, 0, 2", "0, '', 2", "1, 1, 0", "0, 12, 0", "'', '', 0"})
   void defaultRetentionAppliesOnlyToAnEmptyStanza(String first, String second, long keep) {
     var policy = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backups", "main", null, 2);
-    List<Order.Reply> checks =
-        Stream.of(first, second)
-            .map(count ->
-                new Order.Reply(1, Order.Reply.State.DONE, "", Map.of("backups", count), List.of()))
-            .toList();
+    List<RepositoryCheck> checks =
+        Stream.of(first, second).map(count -> check(Map.of("backups", count))).toList();
 
     assertThat(BackupActions.adopt(policy, checks).keep()).isEqualTo(keep);
   }

@@ -20,6 +20,7 @@ import org.rale.agentkeys.States;
 import org.rale.agentkeys.TypedOrder;
 import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
 import org.rale.client.output.Failure;
+import org.rale.pg.admin.Orders;
 import org.rale.pg.admin.SiteStates;
 
 final class CutoverPlanTest {
@@ -95,7 +96,7 @@ final class CutoverPlanTest {
   @Test
   void planSaysThatTheOtherSiteKeepsTheFormerDatabase() throws Failure {
     var order = new TypedOrder.CheckUpgrade("pg1", Optional.empty(), "18", false);
-    UpgradeFindings found = UpgradeFindings.of(replies(UPGRADE, UPGRADE), order);
+    UpgradeFindings found = UpgradeFindings.of(replies(order, UPGRADE, UPGRADE), order);
     ClusterState paired = States.healthy(SiteStates.site("writing", 1));
 
     assertThat(CutoverPlan.of(order, found, paired, false).steps())
@@ -124,7 +125,8 @@ final class CutoverPlanTest {
         new TypedOrder.CheckUpgrade(
             "pg1", backedUp ? Optional.of(POLICY) : Optional.empty(), "18", inPlace);
     CutoverPlan plan =
-        CutoverPlan.of(order, UpgradeFindings.of(replies(UPGRADE, UPGRADE), order), STATE, false);
+        CutoverPlan.of(
+            order, UpgradeFindings.of(replies(order, UPGRADE, UPGRADE), order), STATE, false);
 
     assertThat(plan.method()).isEqualTo(method);
     assertThat(plan.expiry()).isEqualTo(expiry);
@@ -147,7 +149,7 @@ final class CutoverPlanTest {
             TypedOrder.Source.STORED);
     return CutoverPlan.of(
         order,
-        RestoreFindings.of(replies(RESTORE + facts, "slots=client"), "pg1"),
+        RestoreFindings.of(replies(order, RESTORE + facts, "slots=client"), "pg1"),
         STATE,
         backedUp);
   }
@@ -156,13 +158,14 @@ final class CutoverPlanTest {
     var order = new TypedOrder.CheckUpgrade("pg1", Optional.empty(), "18", false);
     return CutoverPlan.of(
         order,
-        UpgradeFindings.of(replies(UPGRADE + primary, UPGRADE + standby), order),
+        UpgradeFindings.of(replies(order, UPGRADE + primary, UPGRADE + standby), order),
         STATE,
         force);
   }
 
-  private static Map<String, Order.Reply> replies(String primary, String standby) {
-    return Map.of("pg1", reply(primary), "pg2", reply(standby));
+  private static <R> Map<String, R> replies(
+      TypedOrder.WithReply<R> order, String primary, String standby) throws Failure {
+    return Orders.read(order, Map.of("pg1", reply(primary), "pg2", reply(standby)));
   }
 
   /** The last value of a name counts, and an empty one removes it. */
