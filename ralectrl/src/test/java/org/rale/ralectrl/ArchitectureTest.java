@@ -16,6 +16,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.pg.config.LocalZone;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.sites.DrillSwitch;
 import org.rale.pg.rules.sites.DrillTrial;
@@ -25,6 +26,7 @@ import org.rale.pg.rules.sites.SitePairing;
 import org.rale.pg.rules.sites.SiteReplies;
 import org.rale.pg.rules.sites.SiteSwitch;
 import org.rale.pg.rules.sync.StandbyChoice;
+import org.rale.pg.server.session.PgDriver;
 
 /**
  * Which package of the client library, ralectrl and rale-pg may use which. Each package-info.java
@@ -148,6 +150,36 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.rale.ralectrl..");
+
+  @ArchTest
+  static final ArchRule agentTakesItsTimeZoneFromLocalZone =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("org.rale.ralectrl..")
+          .and()
+          .doNotBelongToAnyOf(LocalZone.class)
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "Java's default zone is used",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches(
+                              "java\\.time\\.(.*\\.systemDefault.*|(?!Instant).*\\.now\\(\\))"
+                                  + "|java\\.(util\\.(TimeZone|Calendar)|text\\..*DateFormat)\\..*")))
+          .because("a login to PostgreSQL makes GMT the default");
+
+  @ArchTest
+  static final ArchRule loginsGoThroughPgDriver =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(PgDriver.class)
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("org\\.postgresql\\.Driver|java\\.sql\\.DriverManager")
+          .because("PostgreSQL may not know the local time zone");
 
   @ArchTest
   static final ArchRule operationsDoNotPrint =

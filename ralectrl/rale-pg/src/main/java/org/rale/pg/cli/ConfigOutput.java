@@ -1,7 +1,6 @@
 package org.rale.pg.cli;
 
 import java.time.Instant;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -17,6 +16,7 @@ import org.rale.agentkeys.SharedConfiguration;
 import org.rale.client.output.Failure;
 import org.rale.client.output.Output;
 import org.rale.pg.admin.ConfigurationText;
+import org.rale.pg.config.LocalZone;
 import org.rale.protocol.JsonLine;
 
 /**
@@ -193,7 +193,7 @@ record ConfigOutput(
     return "version %d, %s, by %s"
         .formatted(
             version.number(),
-            TIME.format(Instant.ofEpochMilli(version.epochMs()).atZone(ZoneId.systemDefault())),
+            TIME.format(Instant.ofEpochMilli(version.epochMs()).atZone(LocalZone.get())),
             version.author());
   }
 

@@ -2,12 +2,12 @@ package org.rale.pg.cli;
 
 import static org.rale.pg.cli.CommonOptions.OUTPUT;
 
-import java.time.ZoneId;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.syntax.Syntax;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ClusterHistory;
+import org.rale.pg.config.LocalZone;
 
 /** Lists promotions and incidents. */
 final class HistoryCommand extends ClusterCommand {
@@ -28,7 +28,7 @@ final class HistoryCommand extends ClusterCommand {
     String output =
         context.arguments().json()
             ? history.json(context.settings().cluster())
-            : history.text(ZoneId.systemDefault());
+            : history.text(LocalZone.get());
     context.out().print(output);
     return ExitCode.DONE;
   }

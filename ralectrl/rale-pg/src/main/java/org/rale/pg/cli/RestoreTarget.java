@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import org.rale.agentkeys.ClusterState;
 import org.rale.client.output.Failure;
 import org.rale.pg.backup.Period;
+import org.rale.pg.config.LocalZone;
 import org.rale.pg.config.Settings;
 import org.rale.pg.managers.ServerConfiguration;
 
@@ -69,7 +70,7 @@ final class RestoreTarget {
 
   /** Returns the moments that PostgreSQL would print like this in a zone. */
   private static List<Instant> abbreviated(LocalDateTime local, String abbreviation, String name) {
-    String wanted = name.equals("localtime") ? ZoneId.systemDefault().getId() : name;
+    String wanted = name.equals("localtime") ? LocalZone.get().getId() : name;
     return ZoneId.getAvailableZoneIds().stream()
         .filter(wanted::equalsIgnoreCase)
         .map(ZoneId::of)
@@ -125,7 +126,7 @@ final class RestoreTarget {
     // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
     List<String> assumed = new ArrayList<>();
     if (state.hasPrimary() && !dialog.namesRepository()) {
-      assumed.add(ZoneId.systemDefault().getId());
+      assumed.add(LocalZone.get().getId());
       assumed.addAll(servers);
     }
     // The agents don't report the zone of the log, and report nothing while PostgreSQL is down.

@@ -2,7 +2,6 @@ package org.rale.pg.config;
 
 import java.nio.file.Path;
 import java.time.LocalDateTime;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
@@ -87,6 +86,6 @@ public enum Sibling {
   /** Returns the local time as YYYYMMDD-HHMMSS, for the name of a directory. */
   public static String timestamp() {
     return DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
-        .format(LocalDateTime.now(ZoneId.systemDefault()));
+        .format(LocalDateTime.now(LocalZone.get()));
   }
 }

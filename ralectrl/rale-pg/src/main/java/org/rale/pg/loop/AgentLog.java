@@ -10,11 +10,11 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.LocalZone;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 import org.slf4j.helpers.NOPMDCAdapter;
@@ -30,7 +30,7 @@ final class AgentLog implements AutoCloseable {
   private static final int CLOSE_MS = 2000;
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS zzz", Locale.ROOT)
-          .withZone(ZoneId.systemDefault());
+          .withZone(LocalZone.get());
 
   enum Destination {
     PLAIN,

@@ -13,7 +13,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.Driver;
+import org.postgresql.ssl.NonValidatingFactory;
 import org.postgresql.util.PSQLException;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.OtherSite;
@@ -34,7 +33,7 @@ import org.rale.pg.host.DataDirectory;
 import org.rale.pg.host.Uptime;
 import org.rale.pg.rules.model.ServerReport;
 import org.rale.pg.rules.model.SiteReply;
-import org.rale.pg.server.session.FixedTimeZoneFactory;
+import org.rale.pg.server.session.PgDriver;
 import org.rale.pg.server.session.ServerError;
 import org.rale.pg.server.session.SessionSettings;
 import org.rale.pg.server.session.SqlSession;
@@ -330,7 +329,7 @@ public final class SiteLink implements AutoCloseable {
     properties.setProperty("password", password);
     properties.setProperty("sslmode", "require");
     // The default factory would offer the certificate in ~/.postgresql.
-    properties.setProperty("sslfactory", FixedTimeZoneFactory.class.getName());
+    properties.setProperty("sslfactory", NonValidatingFactory.class.getName());
     properties.setProperty("channelBinding", "require");
     properties.setProperty("gssEncMode", "disable");
     properties.setProperty("preferQueryMode", "simple");
@@ -348,7 +347,7 @@ public final class SiteLink implements AutoCloseable {
             + " -ctcp_keepalives_idle=5 -ctcp_keepalives_interval=2 -ctcp_keepalives_count=3"
             + " -ctcp_user_timeout=10000");
     String url = "jdbc:postgresql://" + address.display() + "/" + SqlSession.DATABASE;
-    return Objects.requireNonNull(new Driver().connect(url, properties));
+    return PgDriver.connect(url, properties);
   }
 
   private SiteReply query(Connection session) throws SQLException {

@@ -17,7 +17,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SimpleTimeZone;
 import java.util.TimeZone;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -55,6 +54,7 @@ import org.rale.pg.supervisor.JobTests;
 import org.rale.pg.supervisor.Layout;
 import org.rale.pg.supervisor.TestCluster;
 import org.rale.pg.supervisor.TestServer;
+import org.rale.process.Until;
 
 /** The link, the login, the copies and the slots between two sites. */
 @JobTests
@@ -158,13 +158,23 @@ final class SiteJobIT {
   @Test
   void loginDoesNotDependOnJavasTimeZone(TestCluster cluster) throws Exception {
     TestServer server = pairedPrimary(cluster);
-    TimeZone usual = TimeZone.getDefault();
-    // The offset stays, since other tests run in this process.
-    TimeZone.setDefault(new SimpleTimeZone(usual.getRawOffset(), "IST"));
-    try (SiteLink link = new SiteLink(server.address(), passwordOf(server).text(), FIRST)) {
-      assertThat(awaitAnswer(server, link).isPrimary()).isTrue();
-    } finally {
-      TimeZone.setDefault(usual);
+    String password = passwordOf(server).text();
+
+    // Java knows this zone, and PostgreSQL does not.
+    runWith("TZ", "IST", Caller.class, server.address().toString(), password);
+  }
+
+  /** Asks the server at an address, with a password, until it answers as a primary. */
+  static final class Caller {
+    private Caller() {}
+
+    public static void main(String[] arguments) {
+      assertThat(TimeZone.getDefault().getID()).isEqualTo("IST");
+      try (SiteLink link = new SiteLink(Address.parse(arguments[0]), arguments[1], FIRST)) {
+        Until.holds(
+            "the primary answers",
+            () -> link.ask() instanceof SiteReply.Answer answer && answer.isPrimary());
+      }
     }
   }
 
@@ -342,11 +352,18 @@ final class SiteJobIT {
 
   @Test
   void cloneSendsNoPasswordThatIsMeantForItsOwnSite() throws Exception {
+    runWith("PGPASSWORD", "of-this-site", getClass());
+  }
+
+  /** Runs a main class in a new JVM that has one more environment variable. */
+  private static void runWith(String variable, String value, Class<?> main, String... arguments)
+      throws Exception {
     List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), getClass().getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("PGPASSWORD", "of-this-site");
+    builder.environment().put(variable, value);
 
     Process agent = builder.start();
 

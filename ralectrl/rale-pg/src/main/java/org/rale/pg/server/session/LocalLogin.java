@@ -5,9 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.Properties;
-import org.postgresql.Driver;
 import org.rale.pg.host.Host;
 
 /**
@@ -75,7 +73,7 @@ public record LocalLogin(Path socket, String user, String password, int version)
     }
     String url =
         "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
-    return Objects.requireNonNull(new Driver().connect(url, properties));
+    return PgDriver.connect(url, properties);
   }
 
   @Override

@@ -24,7 +24,6 @@ final class UnixSocket extends Socket {
   private final SocketChannel channel;
   private final Selector selector;
   private int timeoutMs = SqlSession.TIMEOUT_MS;
-  private boolean hasWritten;
 
   private UnixSocket(SocketChannel channel, Selector selector) throws IOException {
     super((SocketImpl) null);
@@ -32,7 +31,7 @@ final class UnixSocket extends Socket {
     this.selector = selector;
   }
 
-  /** Connects without waiting: it fails if the server's backlog is full. */
+  /** Connects without waiting, and so fails if the server's backlog is full. */
   static UnixSocket open(Path path) throws IOException {
     SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
@@ -79,10 +78,6 @@ final class UnixSocket extends Socket {
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(bytes, offset, length);
-        if (!hasWritten) {
-          hasWritten = true;
-          buffer = StartupMessage.withFixedTimeZone(buffer);
-        }
         while (buffer.hasRemaining()) {
           if (channel.write(buffer) == 0) {
             await(SelectionKey.OP_WRITE);
