@@ -6,6 +6,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -16,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.pg.cli.Subcommand;
 import org.rale.pg.config.LocalZone;
 import org.rale.pg.rules.lock.LockUpdates;
 import org.rale.pg.rules.sites.DrillSwitch;
@@ -150,6 +152,13 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.rale.ralectrl..");
+
+  @ArchTest
+  static void agentsMainClassRunsEveryKindOfCommand(JavaClasses classes) {
+    assertThat(classes.get(org.rale.pg.Main.class).getInstanceofChecks())
+        .<Class<?>>extracting(check -> check.getRawType().reflect())
+        .contains(Subcommand.class.getPermittedSubclasses());
+  }
 
   @ArchTest
   static final ArchRule agentTakesItsTimeZoneFromLocalZone =

@@ -52,6 +52,7 @@ public final class Main {
       throws Failure, InterruptedException {
     Subcommand command = CommandTable.find(arguments.verb());
     int code = ExitCode.DONE;
+    // Linking a switch would slow every command. ArchitectureTest checks that no kind is missing.
     if (arguments.help()) {
       terminal.out().print(CommandTable.help(arguments.verb()));
     } else if (arguments.version()) {

@@ -62,10 +62,9 @@ public final class RemoteSite {
   }
 
   public void replied(SiteReply reply) {
-    if (reply instanceof SiteReply.Answer answer) {
-      answers.put(reply.address(), answer);
-    } else {
-      answers.remove(reply.address());
+    switch (reply) {
+      case SiteReply.Answer answer -> answers.put(reply.address(), answer);
+      case SiteReply.NoAnswer _ -> answers.remove(reply.address());
     }
   }
 

@@ -66,6 +66,7 @@ public final class AgentLoop {
   /** Whether the caretaker has become ready; null unless a restart was requested. */
   private @Nullable CompletableFuture<Boolean> caretaker;
 
+  private boolean stopping;
   private boolean restartPostponed;
   private boolean restarting;
   private boolean leavesCaretaker;
@@ -192,7 +193,10 @@ public final class AgentLoop {
     return Path.of(System.getProperty(SCRIPTS, "."));
   }
 
-  /** The guard stops a primary at its deadline, unless the next agent takes over before. */
+  /**
+   * Ends the process after an internal error. The guard stops a primary at its deadline, unless the
+   * next agent takes over before.
+   */
   static void crash(Thread thread, Throwable error) {
     try {
       System.err.println("rale-pg: internal error in thread " + thread.getName());
@@ -219,35 +223,18 @@ public final class AgentLoop {
   private int loop() throws InterruptedException {
     Agent agent = newAgent();
     store.start(() -> inbox.addOnce(new AgentInput.StoreChanged()));
-    boolean stopping = false;
     AgentInput input = new AgentInput.Tick();
     while (true) {
       for (Action action : agent.step(input, Uptime.now(), System.currentTimeMillis())) {
+        perform(action);
         if (action instanceof Action.Exit exit) {
-          if (exit.revoke() != 0) {
-            store.revoke(exit.revoke());
-          }
           return exit.code();
         }
-        perform(action);
       }
       RoleStatus status =
           inheritedStatus != null && agent.isTakingOver() ? inheritedStatus : agent.roleStatus();
       health.publish(status, agent.cluster(), store.history());
-      input = next(agent.wakeAt());
-      if (input instanceof AgentInput.Exchanged exchanged) {
-        server.rememberLease(exchanged.lease());
-        shared.useLease(exchanged.lease());
-        shared.observe(exchanged.cluster());
-        server.observe(exchanged.cluster());
-        server.host().observe(exchanged.cluster());
-        store.observe(exchanged.cluster());
-      } else if (input instanceof AgentInput.Reloaded reloaded) {
-        roster.rewrite(keeper.get().sharing());
-        Answer answer = reloaded.answer();
-        reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
-      }
-      stopping |= input instanceof AgentInput.StopRequested;
+      input = receive(next(agent.wakeAt()));
       if (!stopping && isReadyToRestart(agent)) {
         log.info("exiting for a restart of the agent; PostgreSQL keeps running");
         restarting = true;
@@ -290,13 +277,7 @@ public final class AgentLoop {
     while (true) {
       long waitMs = wakeAt - Uptime.now();
       AgentInput input = inbox.queue.poll(Math.min(waitMs, MAX_WAIT_MS), TimeUnit.MILLISECONDS);
-      if (input instanceof AgentInput.Polled polled) {
-        return new AgentInput.Polled(withStoreWarnings(polled.report()));
-      } else if (input instanceof AgentInput.Reloaded reloaded) {
-        return new AgentInput.Reloaded(latestPolicy(), reloaded.answer());
-      } else if (input instanceof AgentInput.Reconfigured reconfigured) {
-        return new AgentInput.Reconfigured(latestPolicy(), reconfigured.shared());
-      } else if (input != null) {
+      if (input != null) {
         return input;
       } else if (waitMs <= 0) {
         return new AgentInput.Tick();
@@ -304,7 +285,54 @@ public final class AgentLoop {
     }
   }
 
-  /** A reload and a change of the shared settings can overtake each other. */
+  /** Tells the workers what an input means for them, and returns the input for the rules. */
+  private AgentInput receive(AgentInput input) {
+    return switch (input) {
+      case AgentInput.Exchanged exchanged -> {
+        server.rememberLease(exchanged.lease());
+        shared.useLease(exchanged.lease());
+        shared.observe(exchanged.cluster());
+        server.observe(exchanged.cluster());
+        server.host().observe(exchanged.cluster());
+        store.observe(exchanged.cluster());
+        yield input;
+      }
+      case AgentInput.Polled(Report report) -> new AgentInput.Polled(withStoreWarnings(report));
+      case AgentInput.Reloaded(_, Answer answer) -> {
+        Policy policy = latestPolicy();
+        roster.rewrite(keeper.get().sharing());
+        reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
+        yield new AgentInput.Reloaded(policy, answer);
+      }
+      case AgentInput.Reconfigured(_, SharedSettings known) ->
+          new AgentInput.Reconfigured(latestPolicy(), known);
+      case AgentInput.StopRequested _ -> {
+        stopping = true;
+        yield input;
+      }
+      case AgentInput.Tick _,
+          AgentInput.LeaseEnded _,
+          AgentInput.StoreFailed _,
+          AgentInput.StoreChanged _,
+          AgentInput.ServerChanged _,
+          AgentInput.Drained _,
+          AgentInput.JobAdvanced _,
+          AgentInput.JobEnded _,
+          AgentInput.DiskProbed _,
+          AgentInput.Witnessed _,
+          AgentInput.PoolersAnswered _,
+          AgentInput.SiteReplied _,
+          AgentInput.SiteCalled _,
+          AgentInput.SitePublished _,
+          AgentInput.ReloadRequested _ ->
+          input;
+    };
+  }
+
+  /**
+   * Returns the current policy, since a reload and a change of the shared settings can overtake
+   * each other.
+   */
   private Policy latestPolicy() {
     Settings settings = keeper.get();
     server.host().configure(settings);
@@ -345,54 +373,49 @@ public final class AgentLoop {
             notes.freezes()));
   }
 
-  private void perform(Action action) {
-    Settings settings = keeper.get();
-    if (action instanceof Action.Exchange exchange) {
-      store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
-    } else if (action instanceof Action.AskWitnesses) {
-      store.askWitnesses(inbox.queue::add);
-    } else if (action instanceof Action.Poll poll) {
-      poll.commands().stream()
-          .filter(Command.Reload.class::isInstance)
-          .forEach(
-              each -> reloads.add(ReloadRequests.find(System.getenv(), settings.stateDirectory())));
-      server.poll(poll.commands(), objection -> keeper.reload(objection, this::reloaded));
-    } else if (action instanceof Action.Deadline deadline) {
-      server.deadline(deadline.at());
-    } else if (action instanceof Action.ShortLease lease) {
-      server.shortLease(lease);
-    } else if (action instanceof Action.Fence) {
-      server.fence();
-    } else if (action instanceof Action.ProbeDisk) {
-      server.probeDisk();
-    } else if (action instanceof Action.PausePoolers pause) {
-      server.pausePoolers(pause.notAfter());
-    } else if (action instanceof Action.ResumePoolers) {
-      server.resumePoolers();
-    } else if (action instanceof Action.AskSite ask) {
-      server.sites().ask(ask.server());
-    } else if (action instanceof Action.PublishSite publish) {
-      server.sites().publish(publish.mark(), publish.report());
-    } else if (action instanceof Action.Run run) {
-      server.run(run.job());
-    } else if (action instanceof Action.Cancel) {
-      server.cancel();
-    } else if (action instanceof Action.Promoted promoted) {
-      server.promoted(promoted.token());
-    } else if (action instanceof Action.RememberSync remember) {
-      server.rememberSync(remember.obeyed());
-    } else if (action instanceof Action.Remember remember) {
-      SharedSettings known = remember.roster().settings();
-      if (keeper.share(known)) {
-        inbox.queue.add(new AgentInput.Reconfigured(keeper.get().policy(), known));
+  private void perform(Action action) throws InterruptedException {
+    switch (action) {
+      case Action.Exchange exchange ->
+          store.exchange(exchange, keeper.get().policy().ttlMs(), inbox.queue::add);
+      case Action.AskWitnesses _ -> store.askWitnesses(inbox.queue::add);
+      case Action.Poll(List<Command> commands) -> poll(commands);
+      case Action.Deadline(long at) -> server.deadline(at);
+      case Action.ShortLease lease -> server.shortLease(lease);
+      case Action.Fence _ -> server.fence();
+      case Action.ProbeDisk _ -> server.probeDisk();
+      case Action.PausePoolers(long notAfter) -> server.pausePoolers(notAfter);
+      case Action.ResumePoolers _ -> server.resumePoolers();
+      case Action.AskSite ask -> server.sites().ask(ask.server());
+      case Action.PublishSite publish -> server.sites().publish(publish.mark(), publish.report());
+      case Action.Run run -> server.run(run.job());
+      case Action.Cancel _ -> server.cancel();
+      case Action.Promoted(long token) -> server.promoted(token);
+      case Action.RememberSync(boolean obeyed) -> server.rememberSync(obeyed);
+      case Action.Remember(Roster known) -> remember(known);
+      case Action.Transition transition -> log.debug(transition.message());
+      case Action.Log entry -> log.atLevel(entry.level()).log(entry.message());
+      case Action.Exit(_, long lease) -> {
+        if (lease != 0) {
+          store.revoke(lease);
+        }
       }
-      roster.write(remember.roster(), keeper.get().sharing());
-    } else if (action instanceof Action.Transition transition) {
-      log.debug(transition.message());
-    } else {
-      Action.Log entry = (Action.Log) action;
-      log.atLevel(entry.level()).log(entry.message());
     }
+  }
+
+  private void poll(List<Command> commands) {
+    for (Command command : commands) {
+      if (command instanceof Command.Reload) {
+        reloads.add(ReloadRequests.find(System.getenv(), keeper.get().stateDirectory()));
+      }
+    }
+    server.poll(commands, objection -> keeper.reload(objection, this::reloaded));
+  }
+
+  private void remember(Roster known) {
+    if (keeper.share(known.settings())) {
+      inbox.queue.add(new AgentInput.Reconfigured(keeper.get().policy(), known.settings()));
+    }
+    roster.write(known, keeper.get().sharing());
   }
 
   /** Reads the cluster for the checks at the start; returns null if no raled answers. */

@@ -122,7 +122,7 @@ public final class CaretakerLoop {
     }
   }
 
-  /** The lock must be renewed even without the port. */
+  /** Opens the health port if possible. The lock must be renewed even without it. */
   private void listen() {
     try {
       health.configure(settings);
@@ -144,17 +144,29 @@ public final class CaretakerLoop {
   }
 
   private void perform(Action action) {
-    if (action instanceof Action.Exchange exchange) {
-      store.exchange(exchange, settings.policy().ttlMs(), inbox::add);
-    } else if (action instanceof Action.Deadline deadline) {
-      server.deadline(deadline.at());
-    } else if (action instanceof Action.ShortLease lease) {
-      server.shortLease(lease);
-    } else if (action instanceof Action.Fence) {
-      server.fence();
-    } else {
-      Action.Log entry = (Action.Log) action;
-      log.atLevel(entry.level()).log(entry.message());
+    switch (action) {
+      case Action.Exchange exchange ->
+          store.exchange(exchange, settings.policy().ttlMs(), inbox::add);
+      case Action.Deadline(long at) -> server.deadline(at);
+      case Action.ShortLease lease -> server.shortLease(lease);
+      case Action.Fence _ -> server.fence();
+      case Action.Log entry -> log.atLevel(entry.level()).log(entry.message());
+      case Action.Poll _,
+          Action.ProbeDisk _,
+          Action.AskWitnesses _,
+          Action.PausePoolers _,
+          Action.ResumePoolers _,
+          Action.AskSite _,
+          Action.PublishSite _,
+          Action.Run _,
+          Action.Cancel _,
+          Action.Promoted _,
+          Action.Remember _,
+          Action.RememberSync _,
+          Action.Transition _,
+          Action.Exit _ ->
+          throw new IllegalStateException(
+              "a caretaker only keeps the lock, and cannot do " + action);
     }
   }
 }

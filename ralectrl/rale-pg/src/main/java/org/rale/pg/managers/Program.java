@@ -77,7 +77,7 @@ public enum Program {
       case PG_AUTOCTL -> Files.exists(data.resolve("postgresql-auto-failover.conf"));
       case REPMGRD ->
           ServerConfiguration.ofData(data).value("shared_preload_libraries").contains("repmgr");
-      default -> false;
+      case PACEMAKER, SUPERVISORD, RALE_PG, POSTGRES -> false;
     };
   }
 

@@ -146,8 +146,16 @@ final class BackgroundMaintenance {
   void run(Server server, @Nullable Monitor monitor, boolean complete) {
     if (hookInterval.due()) {
       boolean primary =
-          server instanceof Server.Primary
-              || (server instanceof Server.Unavailable busy && busy.writable());
+          switch (server) {
+            case Server.Primary _ -> true;
+            case Server.Unavailable busy -> busy.writable();
+            case Server.Standby _,
+                Server.Stopped _,
+                Server.Empty _,
+                Server.Foreign _,
+                Server.Undecided _ ->
+                false;
+          };
       hookWarning = new HookResults(host).warning(primary);
     }
     if (managersInterval.due()) {
@@ -184,9 +192,11 @@ final class BackgroundMaintenance {
     }
     Address source = state.vitals().source();
     boolean waiting =
-        server instanceof Server.Standby standby
-            ? !standby.streaming()
-            : server instanceof Server.Unavailable unavailable && !unavailable.writable();
+        switch (state) {
+          case Server.Standby standby -> !standby.streaming();
+          case Server.Unavailable unavailable -> !unavailable.writable();
+          case Server.Primary _ -> false;
+        };
     if (source != null
         && waiting
         && slotInterval.due()

@@ -293,21 +293,7 @@ final class ServerPoller {
     try {
       observer.watch();
       clearTheWay(command, observer.monitor());
-      if ((command instanceof Command.Start || command instanceof Command.Resume)
-          && observer.hasFailedToStart()) {
-        configuration.recoverFromFailedStart();
-      }
-      Monitor monitor = observer.monitor();
-      if (command instanceof Command.Follow follow) {
-        slots.settings().follow(follow.source(), false, cluster);
-      } else if (command instanceof Command.Start start && start.source() != null) {
-        slots.settings().follow(start.source(), true, cluster);
-      } else if (command instanceof Command.SetSyncNames names
-          && monitor != null
-          && slots.anticipate(names.name(), cluster)) {
-        monitor.postmaster().reload();
-      }
-      execute(command, monitor, fencesSeen);
+      execute(command, observer.monitor(), fencesSeen, cluster);
       return "";
     } catch (OperationException e) {
       return e.text();
@@ -320,86 +306,132 @@ final class ServerPoller {
 
   /** Reverts the edits of the configuration that would keep a command from working. */
   private void clearTheWay(Command command, @Nullable Monitor monitor) {
-    boolean reloads =
-        command instanceof Command.Follow
-            || command instanceof Command.Grant
-            || command instanceof Command.Detach
-            || command instanceof Command.SetSyncNames;
     if (monitor == null) {
       configuration.ensureLoadable();
-    } else if (reloads
+    } else if (needsReload(command)
         && configuration.ensureReloadable(new ServerCommands(host, monitor)::wouldApplyFiles)) {
       monitor.postmaster().reload();
     }
   }
 
-  private void execute(Command command, @Nullable Monitor monitor, long fencesSeen)
+  /** Returns whether a command takes effect through a reload of PostgreSQL's configuration. */
+  private static boolean needsReload(Command command) {
+    return switch (command) {
+      case Command.Follow _, Command.Grant _, Command.Detach _, Command.SetSyncNames _ -> true;
+      case Command.Start _,
+          Command.Resume _,
+          Command.Stop _,
+          Command.Drain _,
+          Command.StopArchiver _,
+          Command.RestartArchiver _,
+          Command.EndSenders _,
+          Command.NoteRebind _,
+          Command.PromptStandbys _,
+          Command.Disconnect _,
+          Command.StartStandIn _,
+          Command.StopStandIn _,
+          Command.EndReaders _,
+          Command.UseArchive _,
+          Command.ScanArchive _,
+          Command.Promote _,
+          Command.Confirm _,
+          Command.Reload _ ->
+          false;
+    };
+  }
+
+  /**
+   * @param monitor null unless PostgreSQL runs
+   */
+  private void execute(
+      Command command, @Nullable Monitor monitor, long fencesSeen, ClusterState cluster)
       throws IOException, SQLException, OperationException {
-    if (command instanceof Command.Start start) {
-      starter.start(start, fencesSeen);
-    } else if (command instanceof Command.Resume resume) {
-      starter.resume(resume, fencesSeen);
-    } else if (command instanceof Command.NoteRebind rebind) {
-      listenWatch.noteRebind(rebind.items());
-    } else if (command instanceof Command.UseArchive use) {
-      archive.use(use.use());
-    } else if (command instanceof Command.ScanArchive scan) {
-      if (monitor == null) {
-        archive.setCommand(host.configured("restore_command", ""));
+    switch (command) {
+      case Command.Start start -> {
+        recoverFromFailedStart();
+        if (start.source() != null) {
+          slots.settings().follow(start.source(), true, cluster);
+        }
+        starter.start(start, fencesSeen);
       }
-      archive.scan(scan.from(), background, () -> inputs.accept(new AgentInput.ServerChanged()));
-    } else if (command instanceof Command.Confirm confirm) {
-      if (confirm.standby()) {
-        host.data().markStandby();
+      case Command.Resume resume -> {
+        recoverFromFailedStart();
+        starter.resume(resume, fencesSeen);
       }
-      backgroundMaintenance.setConfirmed(true);
-    } else if (monitor != null) {
-      executeOnRunning(command, monitor, fencesSeen);
-    } else if (!(command instanceof Command.Stop
-        || command instanceof Command.StopArchiver
-        || command instanceof Command.EndSenders)) {
-      throw new OperationException("PostgreSQL has exited in the meantime", "see its log");
+      case Command.NoteRebind(List<String> items) -> listenWatch.noteRebind(items);
+      case Command.UseArchive(boolean use) -> archive.use(use);
+      case Command.ScanArchive(long from) -> {
+        if (monitor == null) {
+          archive.setCommand(host.configured("restore_command", ""));
+        }
+        archive.scan(from, background, () -> inputs.accept(new AgentInput.ServerChanged()));
+      }
+      case Command.Confirm(boolean standby) -> {
+        if (standby) {
+          host.data().markStandby();
+        }
+        backgroundMaintenance.setConfirmed(true);
+      }
+      case Command.Stop _, Command.StopArchiver _, Command.EndSenders _ when monitor == null -> {
+        // What these commands would end has ended with PostgreSQL.
+      }
+      case Command.Stop _ -> commands(monitor).stop();
+      case Command.StopArchiver _ -> occupy(monitor).postmaster().stopArchiver();
+      case Command.RestartArchiver _ -> occupy(monitor).postmaster().restartArchiver();
+      case Command.Drain drain ->
+          new Drain(host, occupy(monitor), wal)
+              .run(drain)
+              .ifPresentOrElse(inputs, commands(monitor)::stop);
+      case Command.EndSenders end -> occupy(monitor).endSenders(end.except());
+      case Command.Disconnect(Server.Client client) -> commands(monitor).disconnect(client);
+      case Command.Follow follow -> {
+        slots.settings().follow(follow.source(), false, cluster);
+        commands(monitor).set("primary_conninfo", host.primaryConninfo(follow.source()));
+      }
+      case Command.PromptStandbys _ -> commands(monitor).promptStandbys();
+      case Command.Grant(long term) -> commands(monitor).grant(term);
+      case Command.Detach _ -> commands(monitor).detach();
+      case Command.SetSyncNames(String names) -> {
+        if (monitor != null && slots.anticipate(names, cluster)) {
+          monitor.postmaster().reload();
+        }
+        commands(monitor).setSyncNames(Starter.syncNames(names));
+      }
+      case Command.StartStandIn _ -> {
+        occupy(monitor);
+        standIn.start();
+      }
+      case Command.StopStandIn _ -> {
+        occupy(monitor);
+        standIn.stop();
+      }
+      case Command.EndReaders _ -> commands(monitor).endReaders();
+      case Command.Promote(long timeline) -> {
+        archive.enforce(occupy(monitor).postmaster().startup());
+        commands(monitor).promote(timeline, wal, guard, fencesSeen);
+      }
+      case Command.Reload _ ->
+          throw new IllegalArgumentException("the poll itself begins a reload");
     }
   }
 
-  private void executeOnRunning(Command command, Monitor monitor, long fencesSeen)
-      throws IOException, SQLException, OperationException {
-    ServerCommands commands = new ServerCommands(host, monitor);
-    monitor.setMaintenanceDeferred(true);
-    if (command instanceof Command.Stop) {
-      commands.stop();
-    } else if (command instanceof Command.StopArchiver) {
-      monitor.postmaster().stopArchiver();
-    } else if (command instanceof Command.RestartArchiver) {
-      monitor.postmaster().restartArchiver();
-    } else if (command instanceof Command.Drain drain) {
-      new Drain(host, monitor, wal).run(drain).ifPresentOrElse(inputs, commands::stop);
-    } else if (command instanceof Command.EndSenders end) {
-      monitor.endSenders(end.except());
-    } else if (command instanceof Command.Disconnect disconnect) {
-      commands.disconnect(disconnect.client());
-    } else if (command instanceof Command.Follow follow) {
-      commands.set("primary_conninfo", host.primaryConninfo(follow.source()));
-    } else if (command instanceof Command.PromptStandbys) {
-      commands.promptStandbys();
-    } else if (command instanceof Command.Grant grant) {
-      commands.grant(grant.term());
-    } else if (command instanceof Command.Detach) {
-      commands.detach();
-    } else if (command instanceof Command.SetSyncNames names) {
-      commands.setSyncNames(Starter.syncNames(names.name()));
-    } else if (command instanceof Command.StartStandIn) {
-      standIn.start();
-    } else if (command instanceof Command.StopStandIn) {
-      standIn.stop();
-    } else if (command instanceof Command.EndReaders) {
-      commands.endReaders();
-    } else if (command instanceof Command.Promote promote) {
-      archive.enforce(monitor.postmaster().startup());
-      commands.promote(promote.timeline(), wal, guard, fencesSeen);
-    } else {
-      throw new IllegalArgumentException("unknown command " + command);
+  private void recoverFromFailedStart() {
+    if (observer.hasFailedToStart()) {
+      configuration.recoverFromFailedStart();
     }
+  }
+
+  /** Fails unless PostgreSQL runs, and defers its maintenance so that a command need not wait. */
+  private static Monitor occupy(@Nullable Monitor monitor) throws OperationException {
+    if (monitor == null) {
+      throw new OperationException("PostgreSQL has exited in the meantime", "see its log");
+    }
+    monitor.setMaintenanceDeferred(true);
+    return monitor;
+  }
+
+  private ServerCommands commands(@Nullable Monitor monitor) throws OperationException {
+    return new ServerCommands(host, occupy(monitor));
   }
 
   private void reload(SettingsReload.Reader reader, ClusterState cluster) {

@@ -85,7 +85,7 @@ final class SlotPlan {
 
   /** Drops a slot, after ending its WAL sender. */
   record Drop(String slot, String reason) implements Step {
-    /** This is routine after a restore or an upgrade. */
+    /** Drops the archive's slot, which is routine after a restore or an upgrade. */
     static final Drop ARCHIVE_UNNEEDED =
         new Drop(ARCHIVE, "no WAL is to be retained for the archive");
   }
@@ -128,7 +128,7 @@ final class SlotPlan {
     return member != null
         && switch (member.state()) {
           case DEAD, FOREIGN, HUNG, UNKNOWN -> false;
-          default -> true;
+          case EMPTY, STARTING, BUSY, REPLICA, PROMOTED, PRIMARY, INITDB, CLONE, REWIND -> true;
         };
   }
 
@@ -228,11 +228,14 @@ final class SlotPlan {
   }
 
   private static boolean isEnough(List<Step> steps) {
-    return steps.stream()
-            .filter(step ->
-                step instanceof Create || step instanceof CreateUnused || step instanceof Drop)
-            .count()
-        >= MAX_SYNCED_STEPS;
+    return steps.stream().filter(SlotPlan::createsOrDrops).count() >= MAX_SYNCED_STEPS;
+  }
+
+  private static boolean createsOrDrops(Step step) {
+    return switch (step) {
+      case Create _, CreateUnused _, Drop _ -> true;
+      case Renew _, Advance _, Reclaim _, NoRoom _ -> false;
+    };
   }
 
   /** A slot that nobody has used must not begin to fill the disk after a failover. */

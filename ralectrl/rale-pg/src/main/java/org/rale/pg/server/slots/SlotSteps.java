@@ -45,45 +45,30 @@ final class SlotSteps {
     return run.warning;
   }
 
-  /** A step that fails becomes a warning, and does not hold up those for other slots. */
+  /**
+   * Takes one step. A failure becomes a warning, and does not hold up the steps for other slots.
+   */
   private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
     try {
-      if (step instanceof SlotPlan.Create create) {
-        session.change("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
-      } else if (step instanceof SlotPlan.CreateUnused create) {
-        session.change("select pg_create_physical_replication_slot('" + create.slot() + "')");
-      } else if (step instanceof SlotPlan.Renew renew) {
-        session.change(RENEW.formatted(renew.slot(), Position.format(renew.lsn())));
-      } else if (step instanceof SlotPlan.Advance advance) {
-        session.query(
-            "select pg_replication_slot_advance('%s', '%s')"
-                .formatted(advance.slot(), Position.format(advance.lsn())));
-      } else if (step instanceof SlotPlan.Drop drop) {
-        session.change(
-            """
-            select pg_terminate_backend(active_pid, 300) from pg_replication_slots
-              where slot_name = '%1$s';
-            select pg_drop_replication_slot('%1$s')
-            """
-                .formatted(drop.slot()));
-        String message = "dropped the slot %s: %s".formatted(drop.slot(), drop.reason());
-        if (drop.equals(SlotPlan.Drop.ARCHIVE_UNNEEDED)) {
-          host.log().info(message);
-        } else {
-          host.log().warn(message);
-        }
-      } else if (step instanceof SlotPlan.Reclaim) {
-        requestCheckpoint();
-      } else if (step instanceof SlotPlan.NoRoom missing) {
-        warning =
-            Problem.of(
-                ProblemCode.SLOT_LIMIT_REACHED,
-                "could not create the slot "
-                    + missing.slot()
-                    + ": all replication slots are in use",
-                "raise max_replication_slots, or set slot_size to 0");
-      } else {
-        throw new IllegalStateException("unexpected " + step);
+      switch (step) {
+        case SlotPlan.Create(String slot) ->
+            session.change("select pg_create_physical_replication_slot('" + slot + "', true)");
+        case SlotPlan.CreateUnused(String slot) ->
+            session.change("select pg_create_physical_replication_slot('" + slot + "')");
+        case SlotPlan.Renew(String slot, long lsn) ->
+            session.change(RENEW.formatted(slot, Position.format(lsn)));
+        case SlotPlan.Advance(String slot, long lsn) ->
+            session.query(
+                "select pg_replication_slot_advance('%s', '%s')"
+                    .formatted(slot, Position.format(lsn)));
+        case SlotPlan.Drop drop -> drop(session, drop);
+        case SlotPlan.Reclaim _ -> requestCheckpoint();
+        case SlotPlan.NoRoom(String slot) ->
+            warning =
+                Problem.of(
+                    ProblemCode.SLOT_LIMIT_REACHED,
+                    "could not create the slot " + slot + ": all replication slots are in use",
+                    "raise max_replication_slots, or set slot_size to 0");
       }
     } catch (SQLException e) {
       if (SqlSession.endsSession(e) || SqlSession.isLocked(e)) {
@@ -96,7 +81,23 @@ final class SlotSteps {
     }
   }
 
-  /** The checkpoint goes on after its session has been closed. */
+  private void drop(SqlSession session, SlotPlan.Drop drop) throws SQLException {
+    session.change(
+        """
+        select pg_terminate_backend(active_pid, 300) from pg_replication_slots
+          where slot_name = '%1$s';
+        select pg_drop_replication_slot('%1$s')
+        """
+            .formatted(drop.slot()));
+    String message = "dropped the slot %s: %s".formatted(drop.slot(), drop.reason());
+    if (drop.equals(SlotPlan.Drop.ARCHIVE_UNNEEDED)) {
+      host.log().info(message);
+    } else {
+      host.log().warn(message);
+    }
+  }
+
+  /** Begins a checkpoint, which goes on after its session has been closed. */
   private void requestCheckpoint() {
     try (SqlSession requester = SqlSession.open(host, SqlSession.DATABASE)) {
       requester.setTimeout(CHECKPOINT_WAIT_MS);
