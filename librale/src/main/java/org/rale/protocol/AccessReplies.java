@@ -17,25 +17,27 @@ final class AccessReplies {
       return Utf8.oneLine("OK: " + done.message()).getBytes(StandardCharsets.UTF_8);
     }
     JsonLine line =
-        form instanceof Form.Json json
-            ? JsonReplies.begin(json, "ok", 1024)
-            : new JsonLine(1024).open('{');
-    if (response instanceof AccessResponse.Done done) {
-      line.field("message", done.message());
-    } else if (response instanceof AccessResponse.Users users) {
-      line.name("users").open('[');
-      users.users().forEach(user -> user(line, user));
-      line.close(']');
-    } else if (response instanceof AccessResponse.Roles roles) {
-      line.name("roles").open('[');
-      roles.roles().forEach(role -> role(line, role));
-      line.close(']');
-    } else if (response instanceof AccessResponse.Token token) {
-      line.field("token", token.token().text()).field("expires", token.expires());
-    } else if (response instanceof AccessResponse.Admitted admitted) {
-      admitted(line, admitted);
-    } else {
-      throw new IllegalStateException("failures are written elsewhere: " + response);
+        switch (form) {
+          case Form.Json json -> JsonReplies.begin(json, "ok", 1024);
+          case Form.Text _ -> new JsonLine(1024).open('{');
+        };
+    switch (response) {
+      case AccessResponse.Done(String message) -> line.field("message", message);
+      case AccessResponse.Users users -> {
+        line.name("users").open('[');
+        users.users().forEach(user -> user(line, user));
+        line.close(']');
+      }
+      case AccessResponse.Roles roles -> {
+        line.name("roles").open('[');
+        roles.roles().forEach(role -> role(line, role));
+        line.close(']');
+      }
+      case AccessResponse.Token(Secret token, String expires) ->
+          line.field("token", token.text()).field("expires", expires);
+      case AccessResponse.Admitted admitted -> admitted(line, admitted);
+      case AccessResponse.Refused _ ->
+          throw new IllegalStateException("failures are written elsewhere: " + response);
     }
     return line.close('}').toByteArray();
   }
@@ -65,7 +67,8 @@ final class AccessReplies {
     Rights.write(line.open('{').field("role", role.name()), role.rights()).close('}');
   }
 
-  /** Reads the reply to a request that succeeded. */
+  /** Reads the reply to a request that succeeded. Most replies have only a message. */
+  @SuppressWarnings("IfChainToSwitch") // ralectrl's short commands link no type switch
   static AccessResponse parse(AccessRequest request, JsonObject fields) throws MalformedException {
     if (request instanceof AccessRequest.ListUsers) {
       List<AccessResponse.User> users = new ArrayList<>();

@@ -29,71 +29,51 @@ final class JsonReplies {
   static Pieces render(Form.Json form, Response response) {
     JsonLine line = begin(form, response);
     Request request = form.request();
-    if (response instanceof Response.Pong) {
-      line.field("message", "PONG");
-    } else if (response instanceof Response.Stopping) {
-      line.field("message", "stopping");
-    } else if (response instanceof Response.Value value) {
-      key(line, request).field("value", value.value());
-      revisions(line, value.revision(), value.createdRevision(), value.version());
-    } else if (response instanceof Response.Stored stored) {
-      key(line, request);
-      revisions(line, stored.revision(), stored.createdRevision(), stored.version());
-    } else if (response instanceof Response.Deleted deleted) {
-      key(line, request).field("deleted", deleted.count()).field("revision", deleted.revision());
-    } else if (response instanceof Response.KeyList keys) {
-      keys(line, keys);
-    } else if (response instanceof Response.Events events) {
-      events(line, events);
-    } else if (response instanceof Response.Txn txn) {
-      txn(line, request, txn);
-    } else if (response instanceof Response.LeaseGranted granted) {
-      line.field("lease", granted.lease()).field("ttl_ms", granted.ttlMs());
-    } else if (response instanceof Response.LeaseKept kept) {
-      line.field("lease", kept.lease()).field("ttl_ms", kept.ttlMs());
-    } else if (response instanceof Response.LeaseTime time) {
-      line.field("lease", time.lease())
-          .field("ttl_ms", time.ttlMs())
-          .field("left_ms", time.leftMs())
-          .name("keys")
-          .array(time.keys(), JsonReplies::keyElement);
-    } else if (response instanceof Response.NestedTxn txn) {
-      nested(line, request, txn);
-    } else if (response instanceof Response.Compacted compacted) {
-      line.field("revision", compacted.revision());
-    } else if (response instanceof Response.LeaseRevoked revoked) {
-      line.field("lease", revoked.lease())
-          .field("deleted", revoked.deleted())
-          .field("revision", revoked.revision());
-    } else if (response instanceof Response.LeaseList leases) {
-      leases(line, leases);
-    } else if (response instanceof Response.BackupBegun begun) {
-      backup(line, begun);
-    } else if (response instanceof Response.BackupPart part) {
-      backup(line, part);
-    } else if (response instanceof Response.Probed probed) {
-      probed(line, probed);
-    } else if (response instanceof Response.Added added) {
-      line.field("node_id", added.id()).field("already_member", added.already());
-      if (added.founded()) {
-        line.field("founded", true);
+    switch (response) {
+      case Response.Pong _ -> line.field("message", "PONG");
+      case Response.Stopping _ -> line.field("message", "stopping");
+      case Response.Value value -> {
+        key(line, request).field("value", value.value());
+        revisions(line, value.revision(), value.createdRevision(), value.version());
       }
-    } else if (response instanceof Response.Removed removed) {
-      line.field("node_id", removed.id());
-    } else if (response instanceof Response.Moved moved) {
-      line.field("node_id", moved.id());
-    } else if (response instanceof Response.Transferred transferred) {
-      line.field("leader_id", transferred.leaderId());
-    } else if (response instanceof Response.Leader leader) {
-      leader(line, leader);
-    } else if (response instanceof Response.Nodes nodes) {
-      nodes(line, nodes, JsonReplies::disk);
-    } else if (response instanceof Response.StatusReport status) {
-      status(line, status);
-    } else if (response instanceof Response.Failed failed) {
-      failed(line, failed);
-    } else {
-      throw new IllegalStateException("no JSON for " + response);
+      case Response.Stored(long revision, long created, long version) ->
+          revisions(key(line, request), revision, created, version);
+      case Response.Deleted(int count, long revision) ->
+          key(line, request).field("deleted", count).field("revision", revision);
+      case Response.KeyList keys -> keys(line, keys);
+      case Response.Events events -> events(line, events);
+      case Response.Txn txn -> txn(line, request, txn);
+      case Response.NestedTxn txn -> nested(line, request, txn);
+      case Response.Compacted(long revision) -> line.field("revision", revision);
+      case Response.LeaseGranted(long lease, long ttlMs) ->
+          line.field("lease", lease).field("ttl_ms", ttlMs);
+      case Response.LeaseKept(long lease, long ttlMs) ->
+          line.field("lease", lease).field("ttl_ms", ttlMs);
+      case Response.LeaseTime time ->
+          line.field("lease", time.lease())
+              .field("ttl_ms", time.ttlMs())
+              .field("left_ms", time.leftMs())
+              .name("keys")
+              .array(time.keys(), JsonReplies::keyElement);
+      case Response.LeaseRevoked(long lease, int deleted, long revision) ->
+          line.field("lease", lease).field("deleted", deleted).field("revision", revision);
+      case Response.LeaseList leases -> leases(line, leases);
+      case Response.BackupBegun begun -> backup(line, begun);
+      case Response.BackupPart part -> backup(line, part);
+      case Response.Probed probed -> probed(line, probed);
+      case Response.Added added -> {
+        line.field("node_id", added.id()).field("already_member", added.already());
+        if (added.founded()) {
+          line.field("founded", true);
+        }
+      }
+      case Response.Removed(int id) -> line.field("node_id", id);
+      case Response.Moved(int id) -> line.field("node_id", id);
+      case Response.Transferred(int leaderId) -> line.field("leader_id", leaderId);
+      case Response.Leader leader -> leader(line, leader);
+      case Response.Nodes nodes -> nodes(line, nodes, JsonReplies::disk);
+      case Response.StatusReport status -> status.fields().forEach(field -> field(line, field));
+      case Response.Failed failed -> failed(line, failed);
     }
     return line.close('}').pieces();
   }
@@ -135,16 +115,24 @@ final class JsonReplies {
   }
 
   private static JsonLine key(JsonLine line, @Nullable Request request) {
-    Bytes key =
-        request instanceof Request.Get get
-            ? get.key()
-            : request instanceof Request.Wait wait
-                ? wait.key()
-                : request instanceof Request.Change change
-                        && change.command() instanceof StoreCommand.OfKey ofKey
-                    ? ofKey.key()
-                    : null;
+    Bytes key = keyOf(request);
     return key == null ? line : line.field("key", key);
+  }
+
+  /** Returns the single key that a request names, or null. */
+  private static @Nullable Bytes keyOf(@Nullable Request request) {
+    return switch (request) {
+      case Request.Get get -> get.key();
+      case Request.Wait wait -> wait.key();
+      case Request.Change change ->
+          change.command() instanceof StoreCommand.OfKey ofKey ? ofKey.key() : null;
+      case Request.Read _, Request.Keys _, Request.Watch _, Request.Probe _ -> null;
+      case Request.Leases _, Request.LeaseKeepAlive _, Request.LeaseTime _ -> null;
+      case Request.Ping _, Request.Status _, Request.ListNodes _, Request.WatchLeader _ -> null;
+      case Request.Add _, Request.Remove _, Request.Move _, Request.Transfer _ -> null;
+      case Request.Backup _, Request.BackupPiece _, Request.Stop _ -> null;
+      case null -> null;
+    };
   }
 
   private static void revisions(JsonLine line, long revision, long created, long version) {
@@ -250,20 +238,18 @@ final class JsonReplies {
     line.field("succeeded", txn.succeeded()).field("revision", txn.revision());
     line.name("results").open('[');
     for (int i = 0; i < txn.results().size(); i++) {
-      TxnResult result = txn.results().get(i);
       line.open('{');
       // There may be no step for a result: if the client used a sequence number again, these are
       // the results of another transaction.
       Bytes key = i < steps.size() ? steps.get(i).key() : Bytes.EMPTY;
-      if (result instanceof TxnResult.Stored stored) {
-        line.field("command", "PUT").field("key", key);
-        revisions(line, txn.revision(), stored.createdRevision(), stored.version());
-      } else if (result instanceof TxnResult.Deleted deleted) {
-        line.field("command", "DELETE").field("key", key).field("deleted", deleted.count());
-      } else if (result instanceof TxnResult.Got got) {
-        got(line.field("command", "GET").field("key", key), got);
-      } else {
-        throw new IllegalStateException("unexpected " + result.getClass());
+      switch (txn.results().get(i)) {
+        case TxnResult.Stored stored -> {
+          line.field("command", "PUT").field("key", key);
+          revisions(line, txn.revision(), stored.createdRevision(), stored.version());
+        }
+        case TxnResult.Deleted(int count) ->
+            line.field("command", "DELETE").field("key", key).field("deleted", count);
+        case TxnResult.Got got -> got(line.field("command", "GET").field("key", key), got);
       }
       line.close('}');
     }
@@ -344,10 +330,6 @@ final class JsonReplies {
         .field("last", part.last())
         .field("checksum", Integer.toUnsignedLong(part.checksum()))
         .base64("data", part.data());
-  }
-
-  private static void status(JsonLine line, Response.StatusReport status) {
-    status.fields().forEach(field -> field(line, field));
   }
 
   private static void field(JsonLine line, Field field) {

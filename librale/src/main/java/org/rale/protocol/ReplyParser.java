@@ -30,6 +30,9 @@ import org.rale.request.Response.Field;
 /**
  * Parses JSON replies, for clients. Unknown members are ignored, so that newer servers can add
  * some.
+ *
+ * <p>Requests are told apart by chains of {@code instanceof}, for the same reason as in {@link
+ * RequestWriter}. {@code RoundTripTest} checks that the chains are complete.
  */
 public final class ReplyParser {
   /**
@@ -102,6 +105,7 @@ public final class ReplyParser {
         : new AccessResponse.Refused(failed(fields));
   }
 
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
   private static Response response(Request request, JsonObject fields) throws MalformedException {
     if (request instanceof Request.Get || request instanceof Request.Wait) {
       return new Response.Value(
@@ -109,9 +113,8 @@ public final class ReplyParser {
           fields.number("revision"),
           fields.number("created_revision"),
           fields.number("version"));
-    } else if (request instanceof Request.Change change
-        && !(change.command() instanceof StoreCommand.OfKey)) {
-      return otherChange(change.command(), fields);
+    } else if (request instanceof Request.Change change) {
+      return change(change.command(), fields);
     } else if (request instanceof Request.LeaseKeepAlive) {
       return new Response.LeaseKept(fields.number("lease"), fields.number("ttl_ms"));
     } else if (request instanceof Request.LeaseTime) {
@@ -124,13 +127,6 @@ public final class ReplyParser {
       return range(fields);
     } else if (request instanceof Request.Leases) {
       return leases(fields);
-    } else if (request instanceof Request.Change change) {
-      return change.command() instanceof StoreCommand.Delete
-          ? new Response.Deleted((int) fields.number("deleted"), fields.number("revision"))
-          : new Response.Stored(
-              fields.number("revision"),
-              fields.number("created_revision"),
-              fields.number("version"));
     } else if (request instanceof Request.Keys) {
       return keys(fields);
     } else if (request instanceof Request.Watch) {
@@ -171,8 +167,16 @@ public final class ReplyParser {
     throw new IllegalStateException("no reply is known for " + request);
   }
 
-  private static Response otherChange(StoreCommand command, JsonObject fields)
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
+  private static Response change(StoreCommand command, JsonObject fields)
       throws MalformedException {
+    if (command instanceof StoreCommand.Put || command instanceof StoreCommand.CompareAndSet) {
+      return new Response.Stored(
+          fields.number("revision"), fields.number("created_revision"), fields.number("version"));
+    }
+    if (command instanceof StoreCommand.Delete) {
+      return new Response.Deleted((int) fields.number("deleted"), fields.number("revision"));
+    }
     if (command instanceof StoreCommand.Txn) {
       List<TxnResult> results = new ArrayList<>();
       for (Object element : fields.list("results")) {

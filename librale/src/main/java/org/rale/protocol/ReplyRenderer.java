@@ -20,9 +20,10 @@ public final class ReplyRenderer {
    * Returns the same reply, to be rendered as its client reads it. Its pieces must not be changed.
    */
   public static Pieces pieces(Form form, Response response) {
-    return form instanceof Form.Json json
-        ? JsonReplies.render(json, response)
-        : TextReplies.render(form.request(), response);
+    return switch (form) {
+      case Form.Json json -> JsonReplies.render(json, response);
+      case Form.Text text -> TextReplies.render(text.request(), response);
+    };
   }
 
   /** Returns the reply to a request about users, roles or logging in. */

@@ -3,7 +3,6 @@ package org.rale.protocol;
 import static java.util.Locale.ROOT;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalInt;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
@@ -18,7 +17,13 @@ import org.rale.request.AccessRequest;
 import org.rale.request.AccessRight;
 import org.rale.request.Request;
 
-/** Writes requests as JSON lines, for clients. */
+/**
+ * Writes requests as JSON lines, for clients.
+ *
+ * <p>Requests are told apart by chains of {@code instanceof}, because linking the first type switch
+ * would add 7 to 14 ms to every command of ralectrl. {@code RoundTripTest} and {@code
+ * AccessProtocolTest} check that the chains are complete.
+ */
 public final class RequestWriter {
   private RequestWriter() {}
 
@@ -28,66 +33,67 @@ public final class RequestWriter {
    * @param timeoutMs how long the server may take, in milliseconds, 1 to 3,600,000; empty for the
    *     server's default
    */
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
   public static byte[] toJson(Request request, OptionalInt timeoutMs) {
-    JsonLine line = new JsonLine(256).open('{').field("command", verb(request).toString());
+    JsonLine line = new JsonLine(256).open('{');
     if (request instanceof Request.Get get) {
-      line.shortField("key", get.key());
-      if (get.local()) {
-        line.field("local", true);
-      }
-      at(line, get.at());
+      command(line, Verb.GET).shortField("key", get.key());
+      optional(flag(line, "local", get.local()), "at", get.at());
     } else if (request instanceof Request.Read read) {
-      range(line, read);
+      range(command(line, Verb.RANGE), read);
     } else if (request instanceof Request.Change change) {
       change(line, change.command());
     } else if (request instanceof Request.Keys keys) {
-      line.shortField("prefix", keys.prefix()).field("limit", keys.limit());
+      command(line, Verb.KEYS).shortField("prefix", keys.prefix()).field("limit", keys.limit());
     } else if (request instanceof Request.Watch watch) {
-      line.shortField("prefix", watch.prefix());
+      command(line, Verb.WATCH).shortField("prefix", watch.prefix());
       if (watch.from() >= 0) {
         line.field("from", watch.from());
       }
     } else if (request instanceof Request.Wait wait) {
-      line.shortField("key", wait.key()).field("revision", wait.revision());
+      command(line, Verb.WAIT).shortField("key", wait.key()).field("revision", wait.revision());
     } else if (request instanceof Request.Probe probe) {
-      line.field("name", probe.cluster());
+      command(line, Verb.PROBE).field("name", probe.cluster());
     } else if (request instanceof Request.Add add) {
-      line.field("node_id", add.id()).field("name", add.name()).field("ip", add.host());
-      line.field("rale_port", add.ralePort()).field("dstore_port", add.dstorePort());
+      command(line, Verb.ADD).field("node_id", add.id()).field("name", add.name());
+      address(line, add.host(), add.ralePort(), add.dstorePort());
     } else if (request instanceof Request.Move move) {
-      line.field("node_id", move.id()).field("ip", move.host());
-      line.field("rale_port", move.ralePort()).field("dstore_port", move.dstorePort());
+      command(line, Verb.MOVE).field("node_id", move.id());
+      address(line, move.host(), move.ralePort(), move.dstorePort());
     } else if (request instanceof Request.Remove remove) {
-      line.field("node_id", remove.id());
+      command(line, Verb.REMOVE).field("node_id", remove.id());
       if (remove.incarnation() != 0) {
         line.field("incarnation", Incarnation.toText(remove.incarnation()));
       }
-    } else if (request instanceof Request.Transfer transfer && transfer.id() != 0) {
-      line.field("node_id", transfer.id());
+    } else if (request instanceof Request.Transfer transfer) {
+      optional(command(line, Verb.TRANSFER), "node_id", transfer.id());
+    } else if (request instanceof Request.Leases) {
+      command(line, Verb.LEASE_LIST);
     } else if (request instanceof Request.LeaseKeepAlive keepAlive) {
-      line.field("lease", keepAlive.lease());
+      command(line, Verb.LEASE_KEEPALIVE).field("lease", keepAlive.lease());
     } else if (request instanceof Request.LeaseTime time) {
-      line.field("lease", time.lease());
-    } else if (request instanceof Request.Backup backup && backup.local()) {
-      line.field("local", true);
-    } else if (request instanceof Request.WatchLeader watch && watch.term() >= 0) {
-      line.field("leader_id", watch.leaderId()).field("term", watch.term());
+      command(line, Verb.LEASE_TIME).field("lease", time.lease());
+    } else if (request instanceof Request.Backup backup) {
+      flag(command(line, Verb.BACKUP), "local", backup.local());
     } else if (request instanceof Request.BackupPiece piece) {
-      line.field("backup_id", piece.id()).field("piece", piece.piece());
-    } else if (!(request instanceof Request.Ping
-        || request instanceof Request.Status
-        || request instanceof Request.ListNodes
-        || request instanceof Request.Leases
-        || request instanceof Request.Stop
-        || request instanceof Request.Transfer
-        || request instanceof Request.Backup
-        || request instanceof Request.WatchLeader)) {
+      command(line, Verb.BACKUP).field("backup_id", piece.id()).field("piece", piece.piece());
+    } else if (request instanceof Request.WatchLeader watch) {
+      command(line, Verb.WATCH_LEADER);
+      if (watch.term() >= 0) {
+        line.field("leader_id", watch.leaderId()).field("term", watch.term());
+      }
+    } else if (request instanceof Request.Ping) {
+      command(line, Verb.PING);
+    } else if (request instanceof Request.Status) {
+      command(line, Verb.STATUS);
+    } else if (request instanceof Request.ListNodes) {
+      command(line, Verb.LIST);
+    } else if (request instanceof Request.Stop) {
+      command(line, Verb.STOP);
+    } else {
       throw new IllegalStateException("unexpected " + request.getClass());
     }
-    if (timeoutMs.isPresent()) {
-      line.field("timeout_ms", timeoutMs.getAsInt());
-    }
-    return line.close('}').toByteArray();
+    return end(line, timeoutMs);
   }
 
   /**
@@ -95,6 +101,7 @@ public final class RequestWriter {
    *
    * @param timeoutMs as for {@link #toJson(Request, OptionalInt)}
    */
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
   public static byte[] toJson(AccessRequest request, OptionalInt timeoutMs) {
     JsonLine line = new JsonLine(256).open('{');
     if (request instanceof AccessRequest.Login login) {
@@ -141,8 +148,8 @@ public final class RequestWriter {
     } else if (request instanceof AccessRequest.Join join) {
       command(line, Verb.JOIN).field("secret", join.secret().text());
       line.field("machine", join.machine().text());
-      line.field("name", join.name()).field("rename", join.rename()).field("ip", join.host());
-      line.field("rale_port", join.ralePort()).field("dstore_port", join.dstorePort());
+      line.field("name", join.name()).field("rename", join.rename());
+      address(line, join.host(), join.ralePort(), join.dstorePort());
       if (join.replace() != null) {
         line.field("replace", join.replace());
       }
@@ -153,6 +160,10 @@ public final class RequestWriter {
     } else {
       throw new IllegalStateException("unexpected " + request.getClass());
     }
+    return end(line, timeoutMs);
+  }
+
+  private static byte[] end(JsonLine line, OptionalInt timeoutMs) {
     if (timeoutMs.isPresent()) {
       line.field("timeout_ms", timeoutMs.getAsInt());
     }
@@ -163,7 +174,23 @@ public final class RequestWriter {
     return line.field("command", verb.toString());
   }
 
-  /** Both rights may come together, on the same prefix. */
+  /** Writes a flag if it is set. */
+  private static JsonLine flag(JsonLine line, String name, boolean set) {
+    return set ? line.field(name, true) : line;
+  }
+
+  /** Writes a number unless it is 0, which is the default. */
+  private static void optional(JsonLine line, String name, long number) {
+    if (number != 0) {
+      line.field(name, number);
+    }
+  }
+
+  private static void address(JsonLine line, String host, int ralePort, int dstorePort) {
+    line.field("ip", host).field("rale_port", ralePort).field("dstore_port", dstorePort);
+  }
+
+  /** Writes one right, or the rights to read and to write the same prefix. */
   private static void rights(JsonLine line, List<AccessRight> rights) {
     AccessRight first = rights.get(0);
     if (!first.isOnPrefix()) {
@@ -191,104 +218,31 @@ public final class RequestWriter {
     if (read.extent() != Step.Extent.PAGE) {
       line.field(read.extent() == Step.Extent.KEYS ? "keys_only" : "whole", true);
     }
-    if (request.local()) {
-      line.field("local", true);
-    }
-    at(line, read.at());
+    optional(flag(line, "local", request.local()), "at", read.at());
   }
 
-  private static void at(JsonLine line, long revision) {
-    if (revision != 0) {
-      line.field("at", revision);
-    }
-  }
-
-  private static Verb verb(Request request) {
-    if (request instanceof Request.Change change) {
-      return verb(change.command());
-    }
-    if (request instanceof Request.ListNodes) {
-      return Verb.LIST;
-    }
-    if (request instanceof Request.WatchLeader) {
-      return Verb.WATCH_LEADER;
-    }
-    if (request instanceof Request.BackupPiece) {
-      return Verb.BACKUP;
-    }
-    if (request instanceof Request.Leases) {
-      return Verb.LEASE_LIST;
-    }
-    if (request instanceof Request.LeaseKeepAlive) {
-      return Verb.LEASE_KEEPALIVE;
-    }
-    if (request instanceof Request.LeaseTime) {
-      return Verb.LEASE_TIME;
-    }
-    if (request instanceof Request.Read) {
-      return Verb.RANGE;
-    }
-    // The other request classes are named after their commands.
-    return Verb.valueOf(request.getClass().getSimpleName().toUpperCase(Locale.ROOT));
-  }
-
-  private static Verb verb(StoreCommand command) {
-    if (command instanceof StoreCommand.Put) {
-      return Verb.PUT;
-    } else if (command instanceof StoreCommand.CompareAndSet) {
-      return Verb.CAS;
-    } else if (command instanceof StoreCommand.Delete
-        || command instanceof StoreCommand.NestedTxn) {
-      return Verb.DELETE;
-    } else if (command instanceof StoreCommand.Txn) {
-      return Verb.TXN;
-    } else if (command instanceof StoreCommand.LeaseGrant) {
-      return Verb.LEASE_GRANT;
-    } else if (command instanceof StoreCommand.LeaseRevoke) {
-      return Verb.LEASE_REVOKE;
-    } else if (command instanceof StoreCommand.Compact) {
-      return Verb.COMPACT;
-    }
-    throw new IllegalArgumentException("not a client request: " + command);
-  }
-
-  private static Verb verb(TxnOp step) {
-    if (step instanceof TxnOp.Put) {
-      return Verb.PUT;
-    }
-    if (step instanceof TxnOp.Delete) {
-      return Verb.DELETE;
-    }
-    if (step instanceof TxnOp.Get) {
-      return Verb.GET;
-    }
-    throw new IllegalStateException("unexpected " + step.getClass());
-  }
-
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
   private static void change(JsonLine line, StoreCommand command) {
-    if (command instanceof StoreCommand.CompareAndSet cas) {
-      line.shortField("key", cas.key()).field("revision", cas.expected());
-      lease(line.shortField("value", cas.value()), cas.lease());
-    } else if (command instanceof StoreCommand.Put put) {
-      line.shortField("key", put.key()).shortField("value", put.value());
-      lease(line, put.lease());
+    if (command instanceof StoreCommand.Put put) {
+      put(line, put.key(), put.value(), put.lease());
+    } else if (command instanceof StoreCommand.CompareAndSet cas) {
+      command(line, Verb.CAS).shortField("key", cas.key()).field("revision", cas.expected());
+      optional(line.shortField("value", cas.value()), "lease", cas.lease());
     } else if (command instanceof StoreCommand.Delete delete) {
-      line.shortField("key", delete.key());
+      command(line, Verb.DELETE).shortField("key", delete.key());
     } else if (command instanceof StoreCommand.NestedTxn nested) {
-      line.shortField("prefix", deletedPrefix(nested.txn()));
+      command(line, Verb.DELETE).shortField("prefix", deletedPrefix(nested.txn()));
     } else if (command instanceof StoreCommand.Txn txn) {
-      txn(line, txn);
+      txn(command(line, Verb.TXN), txn);
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      line.field("ttl_ms", grant.ttlMs());
-      if (grant.kind() == LeaseKind.ENDS_WITH_KEYS) {
-        line.field("ends_with_keys", true);
-      }
+      command(line, Verb.LEASE_GRANT).field("ttl_ms", grant.ttlMs());
+      flag(line, "ends_with_keys", grant.kind() == LeaseKind.ENDS_WITH_KEYS);
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      line.field("lease", revoke.lease());
+      command(line, Verb.LEASE_REVOKE).field("lease", revoke.lease());
     } else if (command instanceof StoreCommand.Compact compact) {
-      line.field("revision", compact.revision());
+      command(line, Verb.COMPACT).field("revision", compact.revision());
     } else {
-      throw new IllegalStateException("unexpected " + command.getClass());
+      throw new IllegalArgumentException("not a client request: " + command);
     }
     Origin origin = command.origin();
     if (!origin.isPresent()) {
@@ -298,13 +252,15 @@ public final class RequestWriter {
             "client_id", new ClientIdArgument(origin.clientHigh(), origin.clientLow()).toString())
         .field("sequence", origin.sequence())
         .field("acknowledged", origin.acknowledged());
-    if (origin.retry()) {
-      line.field("retry", true);
-    }
-    line.field("since", origin.since());
+    flag(line, "retry", origin.retry()).field("since", origin.since());
   }
 
-  /** The deletion of a prefix is the only nested transaction that this protocol has. */
+  private static void put(JsonLine line, Bytes key, Bytes value, long lease) {
+    command(line, Verb.PUT).shortField("key", key).shortField("value", value);
+    optional(line, "lease", lease);
+  }
+
+  /** Returns the prefix that a transaction deletes. This protocol has no other nested ones. */
   static Bytes deletedPrefix(Step.Branch txn) {
     if (txn.compares().isEmpty()
         && txn.then().size() == 1
@@ -315,12 +271,6 @@ public final class RequestWriter {
     throw new IllegalArgumentException("not a client request: " + txn);
   }
 
-  private static void lease(JsonLine line, long lease) {
-    if (lease != 0) {
-      line.field("lease", lease);
-    }
-  }
-
   private static void txn(JsonLine line, StoreCommand.Txn txn) {
     line.name("compare").open('[');
     for (Compare compare : txn.compares()) {
@@ -328,7 +278,9 @@ public final class RequestWriter {
       switch (compare.target()) {
         case VALUE -> line.shortField("value", compare.value());
         case EXISTS -> line.field("exists", compare.number() == 1);
-        default -> line.field(compare.target().name().toLowerCase(Locale.ROOT), compare.number());
+        case REVISION -> line.field("revision", compare.number());
+        case CREATED_REVISION -> line.field("created_revision", compare.number());
+        case VERSION -> line.field("version", compare.number());
       }
       line.close('}');
     }
@@ -337,13 +289,19 @@ public final class RequestWriter {
     steps(line.name("else"), txn.otherwise());
   }
 
+  @SuppressWarnings("IfChainToSwitch") // see the class comment
   private static void steps(JsonLine line, List<TxnOp> steps) {
     line.open('[');
     for (TxnOp step : steps) {
-      Verb verb = verb(step);
-      line.open('{').field("command", verb.toString()).shortField("key", step.key());
+      line.open('{');
       if (step instanceof TxnOp.Put put) {
-        lease(line.shortField("value", put.value()), put.lease());
+        put(line, put.key(), put.value(), put.lease());
+      } else if (step instanceof TxnOp.Delete) {
+        command(line, Verb.DELETE).shortField("key", step.key());
+      } else if (step instanceof TxnOp.Get) {
+        command(line, Verb.GET).shortField("key", step.key());
+      } else {
+        throw new IllegalStateException("unexpected " + step.getClass());
       }
       line.close('}');
     }

@@ -22,28 +22,37 @@ final class TextReplies {
   private TextReplies() {}
 
   static Pieces render(@Nullable Request request, Response response) {
-    if (response instanceof Response.Value value) {
-      return value(request, value.value());
-    } else if (response instanceof Response.Stored stored) {
-      return stored(request, stored);
-    } else if (response instanceof Response.KeyList keys) {
-      return json(line -> JsonReplies.keys(line, keys));
-    } else if (response instanceof Response.Events events) {
-      return json(line -> JsonReplies.events(line, events));
-    } else if (response instanceof Response.Nodes nodes) {
-      return json(line -> JsonReplies.nodes(line, nodes, (text, node) -> {}));
-    } else if (response instanceof Response.NestedTxn read) {
-      return json(line -> JsonReplies.range(line, read));
-    } else if (response instanceof Response.LeaseList leases) {
-      return json(line -> JsonReplies.leases(line, leases));
-    } else if (response instanceof Response.Probed probed) {
-      return json(line -> JsonReplies.probed(line, probed));
-    } else if (response instanceof Response.BackupBegun begun) {
-      return json(line -> JsonReplies.backup(line, begun));
-    } else if (response instanceof Response.BackupPart part) {
-      return json(line -> JsonReplies.backup(line, part));
-    }
-    return text(words(response));
+    return switch (response) {
+      case Response.Value value -> value(request, value.value());
+      case Response.Stored stored -> stored(request, stored);
+      case Response.Failed failed -> text("ERROR: " + failure(failed));
+      case Response.Deleted deleted -> text("OK: deleted " + deleted.count());
+      case Response.Txn txn -> text("OK: " + txn.revision());
+      case Response.Compacted(long revision) -> text("OK: " + revision);
+      case Response.KeyList keys -> json(line -> JsonReplies.keys(line, keys));
+      case Response.NestedTxn read -> json(line -> JsonReplies.range(line, read));
+      case Response.Events events -> json(line -> JsonReplies.events(line, events));
+      case Response.LeaseGranted granted -> text("OK: " + granted.lease());
+      case Response.LeaseKept(long lease, long ttlMs) ->
+          text("OK: lease " + lease + " lasts " + seconds(ttlMs) + " s");
+      case Response.LeaseTime time ->
+          text("OK: lease " + time.lease() + " ends in " + seconds(time.leftMs()) + " s");
+      case Response.LeaseRevoked revoked -> text("OK: deleted " + revoked.deleted());
+      case Response.LeaseList leases -> json(line -> JsonReplies.leases(line, leases));
+      case Response.BackupBegun begun -> json(line -> JsonReplies.backup(line, begun));
+      case Response.BackupPart part -> json(line -> JsonReplies.backup(line, part));
+      case Response.Probed probed -> json(line -> JsonReplies.probed(line, probed));
+      case Response.Pong _ -> text("OK: PONG");
+      case Response.StatusReport status -> text(status(status));
+      case Response.Leader leader -> text(leader(leader));
+      case Response.Nodes nodes -> json(line -> JsonReplies.nodes(line, nodes, (_, _) -> {}));
+      case Response.Added added ->
+          text("OK: node " + added.id() + (added.already() ? " is already a member" : " added"));
+      case Response.Removed(int id) -> text("OK: node " + id + " removed");
+      case Response.Moved(int id) -> text("OK: node " + id + " moved");
+      case Response.Transferred(int leaderId) -> text("OK: leader is node " + leaderId);
+      case Response.Stopping _ -> text("OK: stopping");
+    };
   }
 
   private static Pieces json(Consumer<JsonLine> members) {
@@ -54,43 +63,6 @@ final class TextReplies {
 
   private static Pieces text(String reply) {
     return Pieces.of(Utf8.oneLine(reply).getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static String words(Response response) {
-    if (response instanceof Response.Failed failed) {
-      return "ERROR: " + failure(failed);
-    } else if (response instanceof Response.Deleted deleted) {
-      return "OK: deleted " + deleted.count();
-    } else if (response instanceof Response.Pong) {
-      return "OK: PONG";
-    } else if (response instanceof Response.StatusReport status) {
-      return status(status);
-    } else if (response instanceof Response.Added added) {
-      return "OK: node " + added.id() + (added.already() ? " is already a member" : " added");
-    } else if (response instanceof Response.Removed removed) {
-      return "OK: node " + removed.id() + " removed";
-    } else if (response instanceof Response.Moved moved) {
-      return "OK: node " + moved.id() + " moved";
-    } else if (response instanceof Response.Transferred transferred) {
-      return "OK: leader is node " + transferred.leaderId();
-    } else if (response instanceof Response.Leader leader) {
-      return leader(leader);
-    } else if (response instanceof Response.Txn txn) {
-      return "OK: " + txn.revision();
-    } else if (response instanceof Response.LeaseGranted granted) {
-      return "OK: " + granted.lease();
-    } else if (response instanceof Response.LeaseKept kept) {
-      return "OK: lease " + kept.lease() + " lasts " + seconds(kept.ttlMs()) + " s";
-    } else if (response instanceof Response.LeaseTime time) {
-      return "OK: lease " + time.lease() + " ends in " + seconds(time.leftMs()) + " s";
-    } else if (response instanceof Response.Compacted compacted) {
-      return "OK: " + compacted.revision();
-    } else if (response instanceof Response.LeaseRevoked revoked) {
-      return "OK: deleted " + revoked.deleted();
-    } else if (response instanceof Response.Stopping) {
-      return "OK: stopping";
-    }
-    throw new IllegalStateException("no text reply for " + response);
   }
 
   private static String seconds(long ms) {

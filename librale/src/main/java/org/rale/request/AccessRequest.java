@@ -16,6 +16,8 @@ public sealed interface AccessRequest {
 
   /** Returns whether the request changes users or roles. */
   default boolean changes() {
+    // Not a switch, because ralectrl's short commands call this. A new request counts as a change,
+    // so it is never sent twice.
     return !(this instanceof Login
         || this instanceof ListUsers
         || this instanceof ListRoles

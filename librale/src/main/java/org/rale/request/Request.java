@@ -16,41 +16,32 @@ public sealed interface Request {
    * (S-16).
    */
   default long bytes() {
-    if (this instanceof Change change) {
-      return FIXED_BYTES + change.command().payloadBytes();
-    }
-    if (this instanceof Get get) {
-      return (long) FIXED_BYTES + get.key().length();
-    }
-    if (this instanceof Read read) {
-      return FIXED_BYTES + read.txn().payloadBytes();
-    }
-    if (this instanceof Watch watch) {
-      return (long) FIXED_BYTES + watch.prefix().length();
-    }
-    if (this instanceof Wait wait) {
-      return (long) FIXED_BYTES + wait.key().length();
-    }
-    return this instanceof Keys keys ? (long) FIXED_BYTES + keys.prefix().length() : FIXED_BYTES;
+    long payload =
+        switch (this) {
+          case Change change -> change.command().payloadBytes();
+          case Get get -> get.key().length();
+          case Read read -> read.txn().payloadBytes();
+          case Keys keys -> keys.prefix().length();
+          case Watch watch -> watch.prefix().length();
+          case Wait wait -> wait.key().length();
+          case Leases _, LeaseKeepAlive _, LeaseTime _, Backup _, BackupPiece _ -> 0;
+          case Ping _, Status _, ListNodes _, WatchLeader _, Probe _ -> 0;
+          case Add _, Remove _, Move _, Transfer _, Stop _ -> 0;
+        };
+    return FIXED_BYTES + payload;
   }
 
   /**
-   * Returns whether the request changes nothing in the table, so that it can safely be sent again.
+   * Returns whether the request is a read, which can safely be sent again. PING, STATUS and LIST do
+   * not count as reads, because a node answers them at once from its own state.
    */
   default boolean isRead() {
-    return this instanceof Get
-        || this instanceof Read
-        || this instanceof Keys
-        || this instanceof Leases
-        || this instanceof LeaseKeepAlive
-        || this instanceof LeaseTime
-        || (this instanceof Change change
-            && change.command() instanceof StoreCommand.Txn txn
-            && !txn.mayChange())
-        || this instanceof Probe
-        || this instanceof Backup
-        || this instanceof BackupPiece
-        || awaitsNews();
+    return switch (this) {
+      case Change change -> change.command() instanceof StoreCommand.Txn txn && !txn.mayChange();
+      case Get _, Read _, Keys _, Watch _, Wait _, Backup _, BackupPiece _ -> true;
+      case Leases _, LeaseKeepAlive _, LeaseTime _, WatchLeader _, Probe _ -> true;
+      case Ping _, Status _, ListNodes _, Add _, Remove _, Move _, Transfer _, Stop _ -> false;
+    };
   }
 
   /**
@@ -72,33 +63,33 @@ public sealed interface Request {
 
   /** Returns how this request runs among the others of its connection. */
   default Ordering ordering() {
-    if (this instanceof Change || (this instanceof Get get && !get.local())) {
-      return Ordering.SEQUENCED;
-    }
-    boolean alone =
-        this instanceof Add
-            || this instanceof Remove
-            || this instanceof Move
-            || this instanceof Transfer
-            || this instanceof Stop
-            || this instanceof Backup
-            || this instanceof BackupPiece
-            || coversRange();
-    return alone ? Ordering.ALONE : Ordering.READ;
+    return switch (this) {
+      case Change _ -> Ordering.SEQUENCED;
+      case Get get -> get.local() ? Ordering.READ : Ordering.SEQUENCED;
+      case Read read -> read.txn().coversRange() ? Ordering.ALONE : Ordering.READ;
+      case Keys _, Leases _, Backup _, BackupPiece _ -> Ordering.ALONE;
+      case Add _, Remove _, Move _, Transfer _, Stop _ -> Ordering.ALONE;
+      case Watch _, Wait _, LeaseKeepAlive _, LeaseTime _ -> Ordering.READ;
+      case Ping _, Status _, ListNodes _, WatchLeader _, Probe _ -> Ordering.READ;
+    };
   }
 
   /** Returns whether the request covers a range of keys, so that its reply may be a long list. */
   default boolean coversRange() {
-    return this instanceof Keys
-        || this instanceof Leases
-        || (this instanceof Read read && read.txn().coversRange())
-        || (this instanceof Change change
-            && change.command() instanceof StoreCommand.NestedTxn nested
-            && nested.txn().coversRange());
+    return switch (this) {
+      case Keys _, Leases _ -> true;
+      case Read read -> read.txn().coversRange();
+      case Change change ->
+          change.command() instanceof StoreCommand.NestedTxn nested && nested.txn().coversRange();
+      case Get _, Watch _, Wait _, LeaseKeepAlive _, LeaseTime _, Backup _, BackupPiece _ -> false;
+      case Ping _, Status _, ListNodes _, WatchLeader _, Probe _ -> false;
+      case Add _, Remove _, Move _, Transfer _, Stop _ -> false;
+    };
   }
 
   /** Returns whether the request may wait for something new, until its time runs out. */
   default boolean awaitsNews() {
+    // Not a switch, because ralectrl's short commands call this.
     return this instanceof WatchLeader || this instanceof Watch || this instanceof Wait;
   }
 
@@ -180,7 +171,7 @@ public sealed interface Request {
       return new Change(other, reserved);
     }
 
-    /** Whether the command needs a table in which leases have kinds. */
+    /** Returns whether the command needs a table in which leases have kinds. */
     public boolean needsLeaseKinds() {
       return command instanceof StoreCommand.LeaseGrant grant && grant.kind() != LeaseKind.ORDINARY;
     }

@@ -12,6 +12,9 @@ public sealed interface Destination permits FileDestination, SpecialFile, Stream
    */
   long write(Download download) throws Failure, IOException;
 
-  /** Whether another server's backup can take the place of one that has failed. */
+  /** Returns whether the backup goes to this program's standard output. */
+  boolean isStandardOutput();
+
+  /** Returns whether another server's backup can take the place of one that has failed. */
   boolean canStartOver();
 }

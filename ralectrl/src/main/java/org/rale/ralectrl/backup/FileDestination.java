@@ -77,6 +77,11 @@ public final class FileDestination implements Destination {
   }
 
   @Override
+  public boolean isStandardOutput() {
+    return false;
+  }
+
+  @Override
   public boolean canStartOver() {
     return true;
   }

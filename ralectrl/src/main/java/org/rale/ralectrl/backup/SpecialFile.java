@@ -100,7 +100,7 @@ public final class SpecialFile implements Destination {
     return Failure.usage("\"" + file + "\" " + what + ", and cannot take a backup", HINT);
   }
 
-  /** Whether this program's standard output leads to the same file. */
+  @Override
   public boolean isStandardOutput() {
     try {
       return Files.isSameFile(file, Path.of("/proc/self/fd/1"));

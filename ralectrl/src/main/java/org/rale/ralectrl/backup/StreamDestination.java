@@ -32,6 +32,11 @@ public final class StreamDestination implements Destination {
   }
 
   @Override
+  public boolean isStandardOutput() {
+    return true;
+  }
+
+  @Override
   public boolean canStartOver() {
     return written == 0;
   }

@@ -67,10 +67,8 @@ final class BackupCommand implements Subcommand {
             server.ask(new Request.Backup(arguments.has(LOCAL))).as(BackupBegun.class);
         Output output = context.output();
         long size = destination.write(new Download(server, backup, output, context.terminal()));
-        boolean tookOutput =
-            destination instanceof StreamDestination
-                || (destination instanceof SpecialFile special && special.isStandardOutput());
-        report(tookOutput ? output.toStandardError() : output, file, backup, size);
+        report(
+            destination.isStandardOutput() ? output.toStandardError() : output, file, backup, size);
         return;
       } catch (Failure e) {
         if (index == servers.size() - 1 || !shouldTryNextServer(e) || !destination.canStartOver()) {

@@ -77,6 +77,7 @@ final class TxnCommand implements Subcommand {
     return lines.toString();
   }
 
+  @SuppressWarnings("IfChainToSwitch") // a short command links no type switch
   private static String line(TxnOp step, TxnResult result) {
     String key = Quoted.of(step.key());
     if (result instanceof TxnResult.Stored stored) {

@@ -27,29 +27,19 @@ record CommandFormat(boolean values) {
     } catch (MalformedException e) {
       return "unreadable: it contains " + e.getMessage();
     }
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      return text(ofKey);
-    }
-    if (command instanceof StoreCommand.Txn txn) {
-      return txn(txn.compares(), txn.then(), txn.otherwise());
-    }
-    if (command instanceof StoreCommand.NestedTxn nested) {
-      Step.Branch txn = nested.txn();
-      return txn(txn.compares(), txn.then(), txn.otherwise());
-    }
-    if (command instanceof StoreCommand.Compact compact) {
-      return name(command) + " " + compact.revision();
-    }
-    if (command instanceof StoreCommand.Advance advance) {
-      return name(command) + " " + advance.revision();
-    }
-    if (command instanceof StoreCommand.SkipLeaseIds
-        || command instanceof StoreCommand.AllowLeaseKinds) {
-      return name(command);
-    }
-    return command instanceof StoreCommand.LeaseGrant grant
-        ? name(command) + " " + grant.ttlMs() + " ms" + kind(grant).map(" "::concat).orElse("")
-        : name(command) + " " + lease(command);
+    String name = name(command);
+    return switch (command) {
+      case StoreCommand.OfKey ofKey -> text(ofKey);
+      case StoreCommand.Txn txn -> txn(txn.compares(), txn.then(), txn.otherwise());
+      case StoreCommand.NestedTxn(_, Step.Branch txn) ->
+          txn(txn.compares(), txn.then(), txn.otherwise());
+      case StoreCommand.Compact compact -> name + " " + compact.revision();
+      case StoreCommand.Advance advance -> name + " " + advance.revision();
+      case StoreCommand.LeaseGrant grant ->
+          name + " " + grant.ttlMs() + " ms" + kind(grant).map(" "::concat).orElse("");
+      case StoreCommand.LeaseRevoke _, StoreCommand.LeaseExpire _ -> name + " " + lease(command);
+      case StoreCommand.SkipLeaseIds _, StoreCommand.AllowLeaseKinds _ -> name;
+    };
   }
 
   private static Optional<String> kind(StoreCommand.LeaseGrant grant) {
@@ -65,6 +55,11 @@ record CommandFormat(boolean values) {
         + Count.of(then.size(), "step")
         + ", else "
         + Count.of(otherwise.size(), "step");
+  }
+
+  private static void txn(JsonLine line, List<?> conditions, List<?> then, List<?> otherwise) {
+    line.field("compare", conditions.size());
+    line.field("then", then.size()).field("else", otherwise.size());
   }
 
   private String text(StoreCommand.OfKey command) {
@@ -91,22 +86,19 @@ record CommandFormat(boolean values) {
       return;
     }
     line.field("command", name(command));
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      json(line, ofKey);
-    } else if (command instanceof StoreCommand.Txn txn) {
-      line.field("compare", txn.compares().size());
-      line.field("then", txn.then().size()).field("else", txn.otherwise().size());
-    } else if (command instanceof StoreCommand.NestedTxn nested) {
-      line.field("compare", nested.txn().compares().size());
-      line.field("then", nested.txn().then().size());
-      line.field("else", nested.txn().otherwise().size());
-    } else if (command instanceof StoreCommand.Compact compact) {
-      line.field("revision", compact.revision());
-    } else if (command instanceof StoreCommand.Advance advance) {
-      line.field("revision", advance.revision());
-    } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      line.field("ttl_ms", grant.ttlMs());
-      kind(grant).ifPresent(kind -> line.field("kind", kind));
+    switch (command) {
+      case StoreCommand.OfKey ofKey -> json(line, ofKey);
+      case StoreCommand.Txn txn -> txn(line, txn.compares(), txn.then(), txn.otherwise());
+      case StoreCommand.NestedTxn(_, Step.Branch txn) ->
+          txn(line, txn.compares(), txn.then(), txn.otherwise());
+      case StoreCommand.Compact compact -> line.field("revision", compact.revision());
+      case StoreCommand.Advance advance -> line.field("revision", advance.revision());
+      case StoreCommand.LeaseGrant grant -> {
+        line.field("ttl_ms", grant.ttlMs());
+        kind(grant).ifPresent(kind -> line.field("kind", kind));
+      }
+      case StoreCommand.LeaseRevoke _, StoreCommand.LeaseExpire _ -> {}
+      case StoreCommand.SkipLeaseIds _, StoreCommand.AllowLeaseKinds _ -> {}
     }
     if (lease(command) != 0) {
       line.field("lease", lease(command));
@@ -135,52 +127,30 @@ record CommandFormat(boolean values) {
 
   /** Returns the lease that the command names; 0 if there is none. */
   private static long lease(StoreCommand command) {
-    if (command instanceof StoreCommand.Put put) {
-      return put.lease();
-    }
-    if (command instanceof StoreCommand.CompareAndSet cas) {
-      return cas.lease();
-    }
-    if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      return revoke.lease();
-    }
-    return command instanceof StoreCommand.LeaseExpire expire ? expire.lease() : 0;
+    return switch (command) {
+      case StoreCommand.Put put -> put.lease();
+      case StoreCommand.CompareAndSet cas -> cas.lease();
+      case StoreCommand.LeaseRevoke revoke -> revoke.lease();
+      case StoreCommand.LeaseExpire expire -> expire.lease();
+      case StoreCommand.Delete _, StoreCommand.Txn _, StoreCommand.NestedTxn _ -> 0;
+      case StoreCommand.Compact _, StoreCommand.Advance _, StoreCommand.LeaseGrant _ -> 0;
+      case StoreCommand.SkipLeaseIds _, StoreCommand.AllowLeaseKinds _ -> 0;
+    };
   }
 
   private static String name(StoreCommand command) {
-    if (command instanceof StoreCommand.Put) {
-      return "PUT";
-    }
-    if (command instanceof StoreCommand.CompareAndSet) {
-      return "CAS";
-    }
-    if (command instanceof StoreCommand.Delete) {
-      return "DELETE";
-    }
-    if (command instanceof StoreCommand.Txn || command instanceof StoreCommand.NestedTxn) {
-      return "TXN";
-    }
-    if (command instanceof StoreCommand.Compact) {
-      return "COMPACT";
-    }
-    if (command instanceof StoreCommand.LeaseGrant) {
-      return "LEASE GRANT";
-    }
-    if (command instanceof StoreCommand.Advance) {
-      return "ADVANCE";
-    }
-    if (command instanceof StoreCommand.SkipLeaseIds) {
-      return "SKIP LEASE IDS";
-    }
-    if (command instanceof StoreCommand.AllowLeaseKinds) {
-      return "ALLOW LEASE KINDS";
-    }
-    if (command instanceof StoreCommand.LeaseRevoke) {
-      return "LEASE REVOKE";
-    }
-    if (command instanceof StoreCommand.LeaseExpire) {
-      return "LEASE EXPIRE";
-    }
-    throw new IllegalStateException("unexpected " + command.getClass());
+    return switch (command) {
+      case StoreCommand.Put _ -> "PUT";
+      case StoreCommand.CompareAndSet _ -> "CAS";
+      case StoreCommand.Delete _ -> "DELETE";
+      case StoreCommand.Txn _, StoreCommand.NestedTxn _ -> "TXN";
+      case StoreCommand.Compact _ -> "COMPACT";
+      case StoreCommand.Advance _ -> "ADVANCE";
+      case StoreCommand.LeaseGrant _ -> "LEASE GRANT";
+      case StoreCommand.LeaseRevoke _ -> "LEASE REVOKE";
+      case StoreCommand.LeaseExpire _ -> "LEASE EXPIRE";
+      case StoreCommand.SkipLeaseIds _ -> "SKIP LEASE IDS";
+      case StoreCommand.AllowLeaseKinds _ -> "ALLOW LEASE KINDS";
+    };
   }
 }

@@ -11,13 +11,14 @@ import org.rale.protocol.JsonLine;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;
+import org.rale.raft.SnapshotMeta;
 
 /**
  * Prints a line for each record, and one line for all pieces of the table together.
  *
- * <p>It prints records as they are read and keeps none of them. So it needs little memory, but does
- * not notice records that contradict each other. If the output fails, the IOException passes
- * through the reader as an UncheckedIOException.
+ * <p>Records are printed as they are read, and none is kept. That needs little memory, but does not
+ * reveal records that contradict each other. If the output fails, the IOException passes through
+ * the reader as an UncheckedIOException.
  */
 final class DumpPrinter implements Consumer<FileRecord> {
   private static final String COLUMNS = "%12s %8s  %-8s %10s %8s  %s";
@@ -52,115 +53,89 @@ final class DumpPrinter implements Consumer<FileRecord> {
   public void accept(FileRecord record) {
     lastBatch = record.batch();
     try {
-      if (record instanceof FileRecord.Piece piece) {
-        piecesAt = pieces == 0 ? piece.offset() : piecesAt;
-        pieces++;
-        pieceBytes += piece.bytes();
-      } else {
-        endOfPieces();
-        print(record);
+      switch (record) {
+        case FileRecord.Piece piece -> {
+          piecesAt = pieces == 0 ? piece.offset() : piecesAt;
+          pieces++;
+          pieceBytes += piece.bytes();
+        }
+        case FileRecord.Snapshot snapshot -> snapshot(record, snapshot.meta());
+        case FileRecord.TermAndVote state -> vote(record, state.hardState());
+        case FileRecord.LogEntry entry -> entry(record, entry.entry());
+        case FileRecord.Again _ -> again(record);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private void print(FileRecord record) throws IOException {
-    if (record instanceof FileRecord.Snapshot snapshot) {
-      lastIndex = snapshot.meta().index();
-      line(record, "snapshot", snapshot.meta().index(), snapshot.meta().term());
-    } else if (record instanceof FileRecord.TermAndVote state) {
-      line(record, "vote", 0, state.hardState().term());
-    } else if (record instanceof FileRecord.LogEntry entry) {
-      line(record, "entry", entry.entry().index(), entry.entry().term());
-      lastIndex = entry.entry().index();
-    } else if (record instanceof FileRecord.Again) {
-      line(record, "again", 0, 0);
-    } else {
-      throw new IllegalStateException("unexpected " + record.getClass());
-    }
-  }
-
-  /**
-   * @param index the index of the record; 0 if it has none, or for a snapshot at index 0
-   */
-  private void line(FileRecord record, String kind, long index, long term) throws IOException {
+  private void snapshot(FileRecord record, SnapshotMeta meta) throws IOException {
+    lastIndex = meta.index();
     if (json) {
-      JsonLine line = begin(record.offset(), kind).field("batch", record.batch());
-      if (index > 0 || record instanceof FileRecord.Snapshot) {
-        line.field("index", index);
-      }
-      if (!(record instanceof FileRecord.Again)) {
-        line.field("term", term);
-      }
-      end(members(line, record));
-      return;
+      JsonLine line = begin(record, "snapshot").field("index", meta.index());
+      end(MemberFormat.json(line.field("term", meta.term()), meta.membership()));
+    } else {
+      String members = "members " + MemberFormat.text(meta.membership());
+      row(record, "snapshot", meta.index(), meta.term(), members);
     }
-    lines.add(
-        COLUMNS.formatted(
-            record.offset(),
-            record.batch(),
-            kind,
-            index > 0 || record instanceof FileRecord.Snapshot ? index : "-",
-            record instanceof FileRecord.Again ? "-" : term,
-            describe(record)));
   }
 
-  private String describe(FileRecord record) {
-    if (record instanceof FileRecord.Snapshot snapshot) {
-      return "members " + MemberFormat.text(snapshot.meta().membership());
-    } else if (record instanceof FileRecord.TermAndVote state) {
-      HardState hardState = state.hardState();
-      return hardState.votedFor() == 0 ? "no vote" : "for node " + hardState.votedFor();
-    } else if (record instanceof FileRecord.LogEntry entry) {
-      String replaced = replaced(entry.entry());
-      return describe(entry.entry().payload())
-          + (replaced.isEmpty() ? "" : "; replaces " + replaced);
+  private void vote(FileRecord record, HardState state) throws IOException {
+    if (json) {
+      end(begin(record, "vote").field("term", state.term()).field("voted_for", state.votedFor()));
+    } else {
+      String vote = state.votedFor() == 0 ? "no vote" : "for node " + state.votedFor();
+      row(record, "vote", "-", state.term(), vote);
     }
-    return "rereading batch "
-        + record.batch()
-        + ", which raled may be writing; ignore its records above";
+  }
+
+  private void entry(FileRecord record, Entry entry) throws IOException {
+    boolean replaces = entry.index() <= lastIndex;
+    if (json) {
+      JsonLine line = begin(record, "entry").field("index", entry.index());
+      describe(line.field("term", entry.term()), entry.payload());
+      end(replaces ? line.field("replaces_to", lastIndex) : line);
+    } else {
+      String what = describe(entry.payload()) + (replaces ? "; replaces " + replaced(entry) : "");
+      row(record, "entry", entry.index(), entry.term(), what);
+    }
+    lastIndex = entry.index();
+  }
+
+  private void again(FileRecord record) throws IOException {
+    if (json) {
+      end(begin(record, "again"));
+    } else {
+      String what = "rereading batch " + record.batch() + ", which raled may be writing";
+      row(record, "again", "-", "-", what + "; ignore its records above");
+    }
+  }
+
+  /** Prints the row of a record, after that of any pieces before it. */
+  private void row(FileRecord record, String kind, Object index, Object term, String what)
+      throws IOException {
+    endOfPieces();
+    lines.add(COLUMNS.formatted(record.offset(), record.batch(), kind, index, term, what));
   }
 
   private String describe(Payload payload) {
-    if (payload instanceof Payload.Command command) {
-      return commands.text(command.bytes());
-    } else if (payload instanceof Payload.Members members) {
-      return "members " + MemberFormat.text(members.membership());
-    }
-    if (payload instanceof Payload.Empty) {
-      return "empty";
-    }
-    throw new IllegalStateException("unexpected " + payload.getClass());
+    return switch (payload) {
+      case Payload.Command command -> commands.text(command.bytes());
+      case Payload.Members members -> "members " + MemberFormat.text(members.membership());
+      case Payload.Empty _ -> "empty";
+    };
   }
 
-  private JsonLine members(JsonLine line, FileRecord record) {
-    if (record instanceof FileRecord.Snapshot snapshot) {
-      return MemberFormat.json(line, snapshot.meta().membership());
-    } else if (record instanceof FileRecord.TermAndVote state) {
-      return line.field("voted_for", state.hardState().votedFor());
-    } else if (record instanceof FileRecord.LogEntry entry) {
-      Payload payload = entry.entry().payload();
-      if (payload instanceof Payload.Command command) {
-        commands.json(line, command.bytes());
-      } else if (payload instanceof Payload.Members members) {
-        MemberFormat.json(line.field("command", "MEMBERS"), members.membership());
-      } else if (payload instanceof Payload.Empty) {
-        line.field("command", "EMPTY");
-      } else {
-        throw new IllegalStateException("unexpected " + payload.getClass());
-      }
-      if (entry.entry().index() <= lastIndex) {
-        line.field("replaces_to", lastIndex);
-      }
+  private void describe(JsonLine line, Payload payload) {
+    switch (payload) {
+      case Payload.Command command -> commands.json(line, command.bytes());
+      case Payload.Members members ->
+          MemberFormat.json(line.field("command", "MEMBERS"), members.membership());
+      case Payload.Empty _ -> line.field("command", "EMPTY");
     }
-    return line;
   }
 
   private String replaced(Entry entry) {
-    if (entry.index() > lastIndex) {
-      return "";
-    }
     return entry.index() == lastIndex
         ? "entry " + lastIndex
         : "entries " + entry.index() + " to " + lastIndex;
@@ -213,6 +188,12 @@ final class DumpPrinter implements Consumer<FileRecord> {
             lastBatch > reach.batches()
                 ? " The records of batch " + lastBatch + " are ignored."
                 : "");
+  }
+
+  /** Begins the line of a record, after printing that of any pieces before it. */
+  private JsonLine begin(FileRecord record, String kind) throws IOException {
+    endOfPieces();
+    return begin(record.offset(), kind).field("batch", record.batch());
   }
 
   private static JsonLine begin(long offset, String kind) {

@@ -51,11 +51,7 @@ final class Supervisor implements AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            task -> {
-              Thread thread = new Thread(task, "ralectrl-keepalive");
-              thread.setDaemon(true);
-              return thread;
-            });
+            Thread.ofPlatform().name("ralectrl-keepalive").daemon().factory());
     renewer.prestartAllCoreThreads();
   }
 
@@ -148,19 +144,21 @@ final class Supervisor implements AutoCloseable {
   }
 
   private void handle(LockEvent event, ProcessSession command) throws IOException {
-    if (event instanceof LockEvent.Signalled signalled) {
-      command.forward(signalled.name());
-    } else if (event instanceof LockEvent.Renewed renewed) {
-      lastFailure = null;
-      schedule.renewed(renewed.sentNanos());
-    } else if (event instanceof LockEvent.NotRenewed not) {
-      lastFailure = not.failure();
-      schedule.notRenewed(System.nanoTime());
-    } else if (event instanceof LockEvent.LeaseGone gone) {
-      lastFailure = gone.failure();
-      schedule.leaseGone();
-    } else if (!(event instanceof LockEvent.Ended)) {
-      throw new IllegalStateException("unexpected " + event);
+    switch (event) {
+      case LockEvent.Signalled(String name) -> command.forward(name);
+      case LockEvent.Renewed(long sentNanos) -> {
+        lastFailure = null;
+        schedule.renewed(sentNanos);
+      }
+      case LockEvent.NotRenewed(Failure failure) -> {
+        lastFailure = failure;
+        schedule.notRenewed(System.nanoTime());
+      }
+      case LockEvent.LeaseGone(Failure failure) -> {
+        lastFailure = failure;
+        schedule.leaseGone();
+      }
+      case LockEvent.Ended _ -> {}
     }
   }
 

@@ -2,9 +2,9 @@ package org.rale.client.connection;
 
 import org.rale.request.Request;
 
-/** Whether a request may be sent again if it was sent and no reply came. */
+/** The rule for sending a request again after it got no reply. */
 enum RetryRule {
-  /** The request changes nothing, so it may be sent again to any server. */
+  /** Repeating the request does no harm, so it may be sent again to any server. */
   ALWAYS,
 
   /**
@@ -19,15 +19,33 @@ enum RetryRule {
    */
   NEVER;
 
+  @SuppressWarnings("IfChainToSwitch") // short commands link no type switch; see RetryRuleTest
   static RetryRule of(Request request) {
     if (request instanceof Request.Change) {
       return DEDUPLICATED;
     }
-    boolean changesTheCluster =
-        request instanceof Request.Add
-            || request instanceof Request.Remove
-            || request instanceof Request.Transfer
-            || request instanceof Request.Stop;
-    return changesTheCluster ? NEVER : ALWAYS;
+    if (request instanceof Request.Get
+        || request instanceof Request.Status
+        || request instanceof Request.ListNodes
+        || request instanceof Request.Ping
+        || request instanceof Request.Read
+        || request instanceof Request.Keys
+        || request.awaitsNews()
+        || request instanceof Request.Leases
+        || request instanceof Request.LeaseKeepAlive
+        || request instanceof Request.LeaseTime
+        || request instanceof Request.Backup
+        || request instanceof Request.BackupPiece
+        || request instanceof Request.Probe
+        || request instanceof Request.Move) {
+      return ALWAYS;
+    }
+    if (request instanceof Request.Add
+        || request instanceof Request.Remove
+        || request instanceof Request.Transfer
+        || request instanceof Request.Stop) {
+      return NEVER;
+    }
+    throw new IllegalStateException("no retry rule for " + request.getClass());
   }
 }
