@@ -55,24 +55,93 @@ final class AccessProtocolTest {
     assertThat(request("ROLE LIST")).isEqualTo(new AccessRequest.ListRoles());
   }
 
+  private static List<AccessRequest> samples() {
+    return List.of(
+        new AccessRequest.Login("bob", new Secret("with a space: \"\u00e9\"")),
+        new AccessRequest.AddUser("bob", null, null),
+        new AccessRequest.AddUser("bob", PASSWORD, "app"),
+        new AccessRequest.SetPassword("bob", PASSWORD, true),
+        new AccessRequest.RemoveUser("bob", true),
+        new AccessRequest.GrantRole("bob", "app"),
+        new AccessRequest.RevokeRole("bob", "app", false),
+        new AccessRequest.ListUsers(),
+        new AccessRequest.AddRole("app"),
+        new AccessRequest.RemoveRole("app"),
+        new AccessRequest.GrantRights("app", BOTH),
+        new AccessRequest.RevokeRights("app", BOTH.subList(1, 2)),
+        new AccessRequest.ListRoles(),
+        new AccessRequest.CreateToken(60_000),
+        new AccessRequest.Join(PASSWORD, PASSWORD, "n", true, "::1", 1, 2, "old"),
+        new AccessRequest.Rotate(true),
+        new AccessRequest.RotationStep(AccessRequest.RotationStep.Phase.CHECK, null));
+  }
+
+  @Test
+  void samplesCoverEveryRequestType() {
+    assertThat(samples().stream().<Class<?>>map(Object::getClass))
+        .containsOnly(AccessRequest.class.getPermittedSubclasses());
+  }
+
+  @Test
+  void onlyRequestsThatEditUsersOrRolesAreChanges() {
+    for (AccessRequest request : samples()) {
+      boolean changes =
+          switch (request) {
+            case AccessRequest.AddUser _,
+                AccessRequest.SetPassword _,
+                AccessRequest.RemoveUser _,
+                AccessRequest.GrantRole _,
+                AccessRequest.RevokeRole _,
+                AccessRequest.AddRole _,
+                AccessRequest.RemoveRole _,
+                AccessRequest.GrantRights _,
+                AccessRequest.RevokeRights _ ->
+                true;
+            case AccessRequest.Login _,
+                AccessRequest.ListUsers _,
+                AccessRequest.ListRoles _,
+                AccessRequest.CreateToken _,
+                AccessRequest.Join _,
+                AccessRequest.Rotate _,
+                AccessRequest.RotationStep _ ->
+                false;
+          };
+      assertThat(request.changes()).as("%s", request).isEqualTo(changes);
+    }
+  }
+
+  @Test
+  void eachRequestGetsItsKindOfReply() throws MalformedException {
+    for (AccessRequest request : samples()) {
+      assertReadBack(
+          request,
+          switch (request) {
+            case AccessRequest.ListUsers _ -> new AccessResponse.Users(List.of());
+            case AccessRequest.ListRoles _ -> new AccessResponse.Roles(List.of());
+            case AccessRequest.CreateToken _ -> new AccessResponse.Token(PASSWORD, "tomorrow");
+            case AccessRequest.Join _ ->
+                new AccessResponse.Admitted(
+                    2, "n", "ca", PASSWORD, "chain", List.of(PASSWORD), "old");
+            case AccessRequest.Login _,
+                AccessRequest.AddUser _,
+                AccessRequest.SetPassword _,
+                AccessRequest.RemoveUser _,
+                AccessRequest.GrantRole _,
+                AccessRequest.RevokeRole _,
+                AccessRequest.AddRole _,
+                AccessRequest.RemoveRole _,
+                AccessRequest.GrantRights _,
+                AccessRequest.RevokeRights _,
+                AccessRequest.Rotate _,
+                AccessRequest.RotationStep _ ->
+                new AccessResponse.Done("done");
+          });
+    }
+  }
+
   @Test
   void requestsRoundTripThroughJson() {
-    List<AccessRequest> requests =
-        List.of(
-            new AccessRequest.Login("bob", new Secret("with a space: \"\u00e9\"")),
-            new AccessRequest.AddUser("bob", null, null),
-            new AccessRequest.AddUser("bob", PASSWORD, "app"),
-            new AccessRequest.SetPassword("bob", PASSWORD, true),
-            new AccessRequest.RemoveUser("bob", true),
-            new AccessRequest.GrantRole("bob", "app"),
-            new AccessRequest.RevokeRole("bob", "app", false),
-            new AccessRequest.ListUsers(),
-            new AccessRequest.AddRole("app"),
-            new AccessRequest.RemoveRole("app"),
-            new AccessRequest.GrantRights("app", BOTH),
-            new AccessRequest.RevokeRights("app", BOTH.subList(1, 2)),
-            new AccessRequest.ListRoles());
-    for (AccessRequest request : requests) {
+    for (AccessRequest request : samples()) {
       String line = new String(RequestWriter.toJson(request, OptionalInt.of(5)), UTF_8);
       assertThat(request(line)).as(line).isEqualTo(request);
     }

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.rale.protocol.Lines.bytes;
 import static org.rale.protocol.Lines.latin;
 
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -165,6 +168,35 @@ class RoundTripTest {
         .containsExactlyInAnyOrder(Request.class.getPermittedSubclasses());
   }
 
+  /** The compiler can't check the chains of {@code instanceof} in the writer and the parser. */
+  @Test
+  void samplesCoverEveryCommandAndStepThatAClientMaySend() {
+    Set<Class<?>> commands = new HashSet<>(List.of(StoreCommand.class.getPermittedSubclasses()));
+    commands.addAll(List.of(StoreCommand.OfKey.class.getPermittedSubclasses()));
+    commands.removeAll(
+        List.of(StoreCommand.OfKey.class, StoreCommand.OfLeader.class, StoreCommand.Advance.class));
+
+    assertThat(commandTypes(requests())).isEqualTo(commands);
+    assertThat(commandTypes(answers().values())).isEqualTo(commands);
+    assertThat(
+            ((Txn) ((Request.Change) TXN).command())
+                .then().stream().<Class<?>>map(Object::getClass))
+        .containsOnly(TxnOp.class.getPermittedSubclasses());
+  }
+
+  private static Set<Class<?>> commandTypes(Collection<Request> requests) {
+    return requests.stream()
+        .filter(Request.Change.class::isInstance)
+        .map(request -> ((Request.Change) request).command().getClass())
+        .collect(Collectors.toSet());
+  }
+
+  @Test
+  void sampleRepliesAnswerEveryRequestType() {
+    assertThat(answers().values().stream().<Class<?>>map(Object::getClass))
+        .containsOnly(Request.class.getPermittedSubclasses());
+  }
+
   @Test
   void putOfNearMaximumSizeFitsLineLimitAndRoundTrips() {
     for (byte fill : new byte[] {0, 'a', '"', '\n', 0x7f, (byte) 0xff}) {
@@ -195,6 +227,9 @@ class RoundTripTest {
         Map.entry(new Response.Value(bytes("a\nb"), 3, 2, 1), get),
         Map.entry(new Response.Value(BINARY, Long.MAX_VALUE, 2, 1), get),
         Map.entry(new Response.Stored(3, 2, 1), put),
+        Map.entry(
+            new Response.Stored(4, 2, 2),
+            new Request.Change(new CompareAndSet(Origin.NONE, BINARY, 3, BINARY))),
         Map.entry(new Response.Deleted(1, 9), delete),
         Map.entry(
             new Response.KeyList(List.of(bytes("a"), BINARY), true, 0),

@@ -6,10 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.bytes.MalformedException;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnResult;
+import org.rale.protocol.ReplyParser;
+import org.rale.request.Request;
+import org.rale.request.Response;
 
 /** The input, request, output and exit code of TXN. */
 class TxnTest {
@@ -77,6 +85,17 @@ class TxnTest {
               """);
       assertAsked(server);
     }
+  }
+
+  /** TxnCommand tells the results apart by a chain, which the compiler can't check. */
+  @Test
+  void sampleReplyHasEveryKindOfResult() throws MalformedException {
+    Request request =
+        new Request.Change(new StoreCommand.Txn(Origin.NONE, List.of(), List.of(), List.of()));
+    Response.Txn reply = (Response.Txn) new ReplyParser().parse(request, SUCCEEDED.getBytes(UTF_8));
+
+    assertThat(reply.results().stream().<Class<?>>map(Object::getClass))
+        .containsOnly(TxnResult.class.getPermittedSubclasses());
   }
 
   @Test
