@@ -73,10 +73,19 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
    */
   void store(Document document, Invitations invitations) throws RefusalException {
     Bytes value = UsersFormat.write(document.users().withInvitations(invitations));
-    ask(
-        new Request.Change(
-            new StoreCommand.CompareAndSet(Origin.NONE, UsersKey.KEY, document.revision(), value)),
-        CHANGE_MS);
+    StoreCommand write =
+        new StoreCommand.CompareAndSet(Origin.NONE, UsersKey.KEY, document.revision(), value);
+    try {
+      ask(new Request.Change(write), CHANGE_MS);
+    } catch (RefusalException e) {
+      // The node's hint is to read the key, which no client may do. To repeat the request is safe.
+      throw e.failure().code() == ErrorCode.UNKNOWN_OUTCOME
+          ? new RefusalException(
+              ErrorCode.UNKNOWN_OUTCOME,
+              "outcome unknown: the change of the join tokens was not confirmed",
+              "repeat the command")
+          : e;
+    }
   }
 
   Response ask(Request request, int timeoutMs) throws RefusalException {

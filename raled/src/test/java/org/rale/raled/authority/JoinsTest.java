@@ -29,6 +29,7 @@ import org.rale.raled.security.TestCertificates;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.AccessResponse.Admitted;
+import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -160,6 +161,24 @@ class JoinsTest {
     assertThat(join(joins, token, "a")).isEqualTo(admitted);
     assertThat(((Admitted) join(joins, token(), "b")).nodeId()).isEqualTo(3);
     assertThat(document.toText()).doesNotContain(token.secret());
+  }
+
+  @Test
+  void unconfirmedTokenIsToBeRequestedAgainInsteadOfReadFromTheUsersKey() {
+    Failed unknown = Failed.of(ErrorCode.UNKNOWN_OUTCOME, "CAS may have happened", "read the key");
+    try (Joins server =
+        new Joins(
+            (request, _, reply) ->
+                reply.accept(request instanceof Request.Change ? unknown : answer(request)),
+            new SecurityContext(SecuritySettings.OFF),
+            config,
+            () -> now)) {
+      AccessResponse response = ask(server, Caller.OWNER, new AccessRequest.CreateToken(60_000));
+
+      Failed failure = ((AccessResponse.Refused) response).failure();
+      assertThat(failure.code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+      assertThat(failure.hint()).isEqualTo("repeat the command");
+    }
   }
 
   @Test

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.client.output.ExitCode;
 import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsException;
-import org.rale.dstore.StoreCommand;
 import org.rale.request.AccessRequest;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -23,6 +23,9 @@ final class AttemptLog {
 
   /** Null if the request is one about users. */
   private final @Nullable Request request;
+
+  /** Null unless the request is one about users. */
+  private final @Nullable AccessRequest accessRequest;
 
   private final String timeout;
   private final List<String> notes = new ArrayList<>();
@@ -43,6 +46,7 @@ final class AttemptLog {
   AttemptLog(Request request, String timeout) {
     this.changes = RetryRule.of(request) != RetryRule.ALWAYS;
     this.request = request;
+    this.accessRequest = null;
     this.timeout = timeout;
   }
 
@@ -50,10 +54,12 @@ final class AttemptLog {
   AttemptLog(AccessRequest request, String timeout) {
     this.changes = request.changes();
     this.request = null;
+    this.accessRequest = request;
     this.timeout = timeout;
   }
 
   /** Notes that the server did not receive the request. */
+  @SuppressWarnings("IfChainToSwitch") // short commands link no type switch
   void unreached(ServerAddress server, IOException error) {
     String reason = ServerConnection.reason(error);
     note(server, reason);
@@ -164,33 +170,9 @@ final class AttemptLog {
         ErrorCode.UNKNOWN_OUTCOME,
         "outcome unknown: the request was sent, and may or may not have been carried out",
         notes,
-        hint());
-  }
-
-  private String hint() {
-    if (request == null) {
-      return "Check the result with USER list and ROLE list.";
-    }
-    if (request instanceof Request.Add || request instanceof Request.Remove) {
-      return "Check with LIST whether the node is a member before you retry.";
-    }
-    if (request instanceof Request.Transfer) {
-      return "Check with LIST which node is the leader before you retry.";
-    }
-    if (request instanceof Request.Stop) {
-      return "Check with PING whether the node is still running.";
-    }
-    if (request instanceof Request.Change change
-        && change.command() instanceof StoreCommand.LeaseGrant) {
-      return "Request another lease. If this one was granted, it will expire by itself.";
-    }
-    if (request instanceof Request.Change change
-        && change.command() instanceof StoreCommand.LeaseRevoke) {
-      return "Check with LEASE list whether the lease still exists.";
-    }
-    return request instanceof Request.Change change && change.command() instanceof StoreCommand.Txn
-        ? "Read the transaction's keys with GET before you write again."
-        : "Read the key with GET before you write again.";
+        request != null
+            ? OutcomeHints.of(request)
+            : OutcomeHints.of(Objects.requireNonNull(accessRequest)));
   }
 
   /**
