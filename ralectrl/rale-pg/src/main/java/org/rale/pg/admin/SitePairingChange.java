@@ -227,10 +227,12 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
       try (SiteSurvey survey = new SiteSurvey(password, pairing)) {
         for (SiteReply reply : survey.begin(servers, false).await()) {
           if (!wanted.test(reply)) {
-            late.add(
-                reply.address().display()
-                    + ": "
-                    + (reply instanceof SiteReply.NoAnswer why ? why.reason() : "it admits it"));
+            String finding =
+                switch (reply) {
+                  case SiteReply.NoAnswer why -> why.reason();
+                  case SiteReply.Answer _ -> "it admits it";
+                };
+            late.add(reply.address().display() + ": " + finding);
           }
         }
       }

@@ -134,43 +134,48 @@ public final class SiteRoleChange implements AutoCloseable {
     while (true) {
       Reading reading = read(consent);
       ClusterState cluster = reading.basis().cluster();
-      if (reading.verdict() instanceof SiteSwitch.Change change) {
-        if (mayBeRestarting(reading, change)
-            && !consent.acceptsBothWrite()
-            && !errorsPass.isOver()) {
-          if (quiet.isOver()) {
-            admin.progress("waiting: a server of the other site replies with an error");
-            quiet = Deadline.in(OBSTACLE);
+      switch (reading.verdict()) {
+        case SiteSwitch.Change change -> {
+          if (mayBeRestarting(reading, change)
+              && !consent.acceptsBothWrite()
+              && !errorsPass.isOver()) {
+            if (quiet.isOver()) {
+              admin.progress("waiting: a server of the other site replies with an error");
+              quiet = Deadline.in(OBSTACLE);
+            }
+            Thread.sleep(ERROR_RETRY_MS);
+          } else if (consent.obtain(propose(reading, change.risk(), consent))) {
+            deadline = Deadline.in(OBSTACLE);
+            quiet = Deadline.in(QUIET);
+          } else if (admin.tryWrite(change.update())) {
+            return new Result(awaitEffect(admin.state()), true);
+          } else if (deadline.isOver()) {
+            throw Failure.failed(
+                "the cluster keeps changing, so nothing was done",
+                "See rale-pg list and try again.");
           }
-          Thread.sleep(ERROR_RETRY_MS);
-        } else if (consent.obtain(propose(reading, change.risk(), consent))) {
-          deadline = Deadline.in(OBSTACLE);
-          quiet = Deadline.in(QUIET);
-        } else if (admin.tryWrite(change.update())) {
-          return new Result(awaitEffect(admin.state()), true);
-        } else if (deadline.isOver()) {
-          throw Failure.failed(
-              "the cluster keeps changing, so nothing was done", "See rale-pg list and try again.");
         }
-      } else if (reading.verdict() instanceof SiteSwitch.Refusal refusal) {
-        long backlog = backlog(reading);
-        if (backlog < leastBacklog) {
-          leastBacklog = backlog;
-          deadline = Deadline.in(OBSTACLE);
+        case SiteSwitch.Refusal refusal -> {
+          long backlog = backlog(reading);
+          if (backlog < leastBacklog) {
+            leastBacklog = backlog;
+            deadline = Deadline.in(OBSTACLE);
+          }
+          // On a busy machine, the first login of a process can take several rounds.
+          boolean passing =
+              refusal.passing() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
+          boolean slow = !slowLogins.isOver() && isOnlyThisCommandUnanswered(reading.basis());
+          if (!passing || (deadline.isOver() && !slow)) {
+            throw refused(refusal);
+          } else if (quiet.isOver()) {
+            admin.progress("waiting: " + refusal.message());
+            quiet = Deadline.in(QUIET);
+          }
+          Thread.sleep(RETRY_MS);
         }
-        // On a busy machine, the first login of a process can take several rounds.
-        boolean passing =
-            refusal.passing() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
-        boolean slow = !slowLogins.isOver() && isOnlyThisCommandUnanswered(reading.basis());
-        if (!passing || (deadline.isOver() && !slow)) {
-          throw refused(refusal);
-        } else if (quiet.isOver()) {
-          admin.progress("waiting: " + refusal.message());
-          quiet = Deadline.in(QUIET);
+        case SiteSwitch.Unchanged _ -> {
+          return new Result(awaitEffect(cluster), false);
         }
-        Thread.sleep(RETRY_MS);
-      } else {
-        return new Result(awaitEffect(cluster), false);
       }
     }
   }

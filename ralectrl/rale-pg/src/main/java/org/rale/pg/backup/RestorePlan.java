@@ -59,9 +59,12 @@ record RestorePlan(
     /** Where a backup has ended, which need not be the one that is recovered. */
     record AtBackup(long end) implements Stop {}
 
-    /** Returns whether its position is known beforehand. */
+    /** Returns whether the position of the stop is known beforehand. */
     default boolean isExact() {
-      return this instanceof After || this instanceof AtBackup;
+      return switch (this) {
+        case After _, AtBackup _ -> true;
+        case AtEnd _, AtTime _ -> false;
+      };
     }
 
     /** Returns the later of a commit and the end of a backup. */
@@ -79,9 +82,11 @@ record RestorePlan(
 
   /** Returns an LSN that every recovery by this plan must reach. */
   long required() {
-    return stop instanceof Stop.AtTime
-        ? floor
-        : Math.max(floor, lastCommit.map(commit -> commit.lsn() + 1).orElse(0L));
+    return switch (stop) {
+      case Stop.AtTime _ -> floor;
+      case Stop.AtEnd _, Stop.After _, Stop.AtBackup _ ->
+          Math.max(floor, lastCommit.map(commit -> commit.lsn() + 1).orElse(0L));
+    };
   }
 
   /**

@@ -232,17 +232,17 @@ record StagedRecovery(
     for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
       settings.add("recovery_target" + suffix + "=");
     }
-    if (stop instanceof Stop.AtTime at) {
-      settings.add("recovery_target_time=" + TIMESTAMP.format(at.time()));
-    } else if (stop instanceof Stop.AtBackup later && later.end() > backup.end().lsn()) {
-      settings.add("recovery_target_lsn=" + Position.format(later.end()));
-    } else if (stop instanceof Stop.AtBackup || stop instanceof Stop.After) {
-      settings.add(
-          lastRecord(stop)
-              .map(commit -> "recovery_target_lsn=" + Position.format(commit.lsn()))
-              .orElse("recovery_target=immediate"));
-    } else if (!(stop instanceof Stop.AtEnd)) {
-      throw new IllegalStateException("unexpected " + stop);
+    switch (stop) {
+      case Stop.AtTime(Instant time) ->
+          settings.add("recovery_target_time=" + TIMESTAMP.format(time));
+      case Stop.AtBackup(long end) when end > backup.end().lsn() ->
+          settings.add("recovery_target_lsn=" + Position.format(end));
+      case Stop.AtBackup _, Stop.After _ ->
+          settings.add(
+              lastRecord(stop)
+                  .map(commit -> "recovery_target_lsn=" + Position.format(commit.lsn()))
+                  .orElse("recovery_target=immediate"));
+      case Stop.AtEnd _ -> {}
     }
     settings.addAll(
         List.of(

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.Answer;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ServerRequest;
 import org.rale.client.output.Failure;
 import org.rale.pg.admin.AgentRequests;
@@ -103,16 +104,16 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
    * @return the new primary
    */
   String switchOver(String standby, boolean force) throws Failure, InterruptedException {
-    PlannedSwitchover.Result result = PlannedSwitchover.run(admin, standby, force);
-    if (result instanceof PlannedSwitchover.Result.Refused refused) {
-      throw Failure.failed(
-          refused.primary()
-              + " canceled the switchover, and remains the primary: "
-              + refused.reason().text(),
-          null);
-    }
-    print.accept("primary is " + result.primary());
-    return result.primary();
+    return switch (PlannedSwitchover.run(admin, standby, force)) {
+      case PlannedSwitchover.Result.Promoted(String primary) -> {
+        print.accept("primary is " + primary);
+        yield primary;
+      }
+      case PlannedSwitchover.Result.Refused(String primary, Problem reason) ->
+          throw Failure.failed(
+              primary + " canceled the switchover, and remains the primary: " + reason.text(),
+              null);
+    };
   }
 
   private static boolean isCutOff(ClusterState state, String server) {

@@ -63,19 +63,23 @@ final class CutoverJob {
   }
 
   Job.Result run(Job.OfCutover job) throws IOException, OperationException {
-    if (job instanceof Job.Convert convert) {
-      return convert(staging.beginConversion(convert.id()));
-    }
+    return switch (job) {
+      case Job.Convert(String id) -> convert(staging.beginConversion(id));
+      case Job.Install _ -> endConversion(/* committed= */ true);
+      case Job.Revert _ -> endConversion(/* committed= */ false);
+    };
+  }
+
+  private Job.Result endConversion(boolean committed) throws IOException, OperationException {
     Staging.Plan plan = staging.plan();
     if (plan == null) {
       throw new OperationException("could not read " + staging.file("plan"), "check the disk");
     }
     Disk.deleteEntry(ballast);
     // A store that was restored may have forgotten the commit.
-    if (job instanceof Job.Install || Files.exists(installing)) {
+    if (committed || Files.exists(installing)) {
       install(plan);
-    } else if (!(job instanceof Job.Revert)) {
-      throw new IllegalStateException("unexpected " + job);
+
     } else if (overwrites(plan) && data.isOverwritten()) {
       revertOverwriting(plan);
     } else {

@@ -9,8 +9,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.agentkeys.Address;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Cutover;
+import org.rale.agentkeys.Position;
 import org.rale.agentkeys.TaskProgress;
 import org.rale.pg.archive.UnarchivedWal;
 import org.rale.pg.config.Sibling;
@@ -38,7 +40,7 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.pg.server.slots.SlotSettings;
 
 /**
- * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
+ * One run of a job. An {@link OperationException} refuses the job; only the failure of the work
  * itself yields {@link Job.Result.Failed}.
  */
 public final class JobRun {
@@ -82,7 +84,7 @@ public final class JobRun {
       if (job.changesData() && !Processes.killPostgres(host.data().path())) {
         throw new OperationException("could not kill PostgreSQL's processes", "check the disk");
       }
-      if (job instanceof Job.Recover || job instanceof Job.Rewind || job instanceof Job.Clone) {
+      if (isRepair(job)) {
         // The rules may have decided before the backup was restored.
         RecoveryTarget.requireNone(host.data());
         requireResetDataKept(job);
@@ -93,8 +95,40 @@ public final class JobRun {
     } catch (IOException e) {
       result = new Job.Result.Refused(OperationException.of(e).text());
     }
-    boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
-    return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+    return isFailure(result) && runner.cancelled()
+        ? new Job.Result.Refused("it was cancelled")
+        : result;
+  }
+
+  /** Returns whether the job changes the data so that this server can follow the primary. */
+  private static boolean isRepair(Job job) {
+    return switch (job) {
+      case Job.Recover _, Job.Rewind _, Job.Clone _ -> true;
+      case Job.Initdb _,
+          Job.Checkpoint _,
+          Job.TrialStart _,
+          Job.Inspect _,
+          Job.SupplyWal _,
+          Job.CheckClone _,
+          Job.OfCutover _ ->
+          false;
+    };
+  }
+
+  /**
+   * Returns whether the result is an error, which a cancellation may have caused, rather than a
+   * finding.
+   */
+  private static boolean isFailure(Job.Result result) {
+    return switch (result) {
+      case Job.Result.Refused _, Job.Result.Failed _ -> true;
+      case Job.Result.Done _,
+          Job.Result.Converted _,
+          Job.Result.Inspected _,
+          Job.Result.NoRoom _,
+          Job.Result.NeedsClone _ ->
+          false;
+    };
   }
 
   /** The rules may have planned the job before pg_resetwal ran, and then plan again (P-25). */
@@ -133,47 +167,50 @@ public final class JobRun {
   private Job.Result dispatch(Job job, Data local, ClusterState cluster)
       throws IOException, OperationException {
     Divergence divergence = new Divergence(host, runner, local);
-    if (job instanceof Job.Checkpoint checkpoint) {
-      return checkpoint(checkpoint.count());
-    } else if (job instanceof Job.TrialStart) {
-      return configuration
-          .testForRestart(runner)
-          .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
-          .orElse(new Job.Result.Done());
-    } else if (job instanceof Job.Inspect inspect) {
-      return inspect(new Source(host, runner, inspect.source()), divergence, local, cluster);
-    } else if (job instanceof Job.SupplyWal supply) {
-      return new MissingWal(host, runner, new Source(host, runner, supply.source())).supply();
-    } else if (job instanceof Job.Recover recover) {
-      configuration.ensureLoadable();
-      return new CrashRecovery(host, runner, progress, local).run(recover.fork());
-    } else if (job instanceof Job.Rewind rewind) {
-      // Its crash recovery reads the configuration.
-      configuration.ensureLoadable();
-      Rewind work = new Rewind(host, runner, rewind, progress);
-      rewinding = work;
-      return work.run(local, divergence, new UnarchivedWal(host, local, cluster));
-    } else if (job instanceof Job.CheckClone check) {
-      return new CloneCheck(host, runner, check.job(), cluster).run(divergence);
-    } else if (job instanceof Job.Clone clone) {
-      Staging.Plan plan = new Staging(host).awaitingClone(cluster);
-      boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
-      try {
-        if (plan != null && upgrades) {
-          CutoverJob.adoptPrograms(host, plan.programs());
-        }
-        return new Clone(host, runner, replacement, clone, local, cluster, progress).run();
-      } finally {
-        if (upgrades) {
-          host.usePrograms(host.settings().programs());
-        }
+    return switch (job) {
+      case Job.Checkpoint(int count) -> checkpoint(count);
+      case Job.TrialStart _ ->
+          configuration
+              .testForRestart(runner)
+              .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
+              .orElse(new Job.Result.Done());
+      case Job.Inspect(Address source) ->
+          inspect(new Source(host, runner, source), divergence, local, cluster);
+      case Job.SupplyWal(Address source) ->
+          new MissingWal(host, runner, new Source(host, runner, source)).supply();
+      case Job.Recover(Position fork) -> {
+        configuration.ensureLoadable();
+        yield new CrashRecovery(host, runner, progress, local).run(fork);
       }
-    } else if (job instanceof Job.OfCutover step) {
-      return new CutoverJob(host, runner, cluster, progress).run(step);
-    } else if (job instanceof Job.Initdb) {
-      return initdb();
+      case Job.Rewind rewind -> {
+        // A rewind begins with a crash recovery, which reads the configuration.
+        configuration.ensureLoadable();
+        Rewind work = new Rewind(host, runner, rewind, progress);
+        rewinding = work;
+        yield work.run(local, divergence, new UnarchivedWal(host, local, cluster));
+      }
+      case Job.CheckClone(Job.Clone clone) ->
+          new CloneCheck(host, runner, clone, cluster).run(divergence);
+      case Job.Clone clone -> runClone(clone, local, cluster);
+      case Job.OfCutover step -> new CutoverJob(host, runner, cluster, progress).run(step);
+      case Job.Initdb _ -> initdb();
+    };
+  }
+
+  private Job.Result runClone(Job.Clone clone, Data local, ClusterState cluster)
+      throws IOException, OperationException {
+    Staging.Plan plan = new Staging(host).awaitingClone(cluster);
+    boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
+    try {
+      if (plan != null && upgrades) {
+        CutoverJob.adoptPrograms(host, plan.programs());
+      }
+      return new Clone(host, runner, replacement, clone, local, cluster, progress).run();
+    } finally {
+      if (upgrades) {
+        host.usePrograms(host.settings().programs());
+      }
     }
-    throw new IllegalStateException("unexpected " + job);
   }
 
   private Job.Result inspect(Source source, Divergence divergence, Data local, ClusterState cluster)

@@ -120,10 +120,25 @@ public final class OrderRun implements Runnable {
   }
 
   private static boolean changesRepository(TypedOrder order) {
-    return order instanceof TypedOrder.CreateStanza
-        || order instanceof TypedOrder.TakeBackup
-        || order instanceof TypedOrder.ExpireBackups
-        || order instanceof TypedOrder.ArchiveWal;
+    return switch (order) {
+      case TypedOrder.CreateStanza _,
+          TypedOrder.TakeBackup _,
+          TypedOrder.ExpireBackups _,
+          TypedOrder.ArchiveWal _ ->
+          true;
+      case TypedOrder.CheckRepository _,
+          TypedOrder.CheckStanza _,
+          TypedOrder.PlanExpiry _,
+          TypedOrder.VerifyBackup _ ->
+          false;
+      // These may archive or back up on the way, but their commands begin only at a writing site.
+      case TypedOrder.CheckRestore _,
+          TypedOrder.PrepareRestore _,
+          TypedOrder.CheckUpgrade _,
+          TypedOrder.PrepareUpgrade _,
+          TypedOrder.FinishUpgrade _ ->
+          false;
+    };
   }
 
   /** After a cutover the standbys are cloned, although they may have the only sound copy. */

@@ -179,7 +179,7 @@ record ClusterWaiter(
       case INITDB -> "creating the database";
       case CLONE -> "cloning the primary";
       case REWIND -> "rewinding the database";
-      default -> "starting PostgreSQL";
+      case FOREIGN, DEAD, STARTING, HUNG, BUSY, REPLICA, PROMOTED, PRIMARY -> "starting PostgreSQL";
     };
   }
 
