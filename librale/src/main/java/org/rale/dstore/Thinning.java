@@ -144,7 +144,8 @@ final class Thinning {
       if (used <= room) {
         return used;
       }
-      // The gaps of the branches are larger than their shares, so they become one.
+      // Even a branch that keeps nothing needs a gap, which may be larger than its share. Here
+      // the total exceeds the room, so a single gap replaces all that the branches have kept.
       List<PastEntry> tooLarge = kept.subList(keptBefore, kept.size());
       List<PastEntry> rest = List.copyOf(tooLarge);
       tooLarge.clear();

@@ -49,7 +49,7 @@ record BackupActions(
       disabling.run("");
       return;
     }
-    BackupPolicy policy = dialog.policy(stored, settings.cluster());
+    BackupPolicy policy = dialog.parseBackupOptions(stored, settings.cluster());
     switch (action) {
       case "enable" ->
           enable(

@@ -95,7 +95,7 @@ final class CopySource implements AutoCloseable {
       }
     }
     new StoredPolicy(stored, BackupHold.of(state)).requireCurrentStanza(dialog);
-    return dialog.policy(stored, cluster());
+    return dialog.parseBackupOptions(stored, cluster());
   }
 
   private static ClientSettings administrator(CommandContext context) throws Failure {

@@ -120,7 +120,7 @@ record CutoverDialog(Dialog dialog, ClusterAdmin admin, String cluster) {
     StoredPolicy inStore = StoredPolicy.read(admin);
     inStore.requireCurrentStanza(dialog);
     BackupPolicy stored = inStore.policy();
-    BackupPolicy policy = dialog.policy(stored, cluster);
+    BackupPolicy policy = dialog.parseBackupOptions(stored, cluster);
     long timeline = dialog.number(RestoreCommand.TIMELINE);
     RepeatedCutover repetition = new RepeatedCutover(dialog.arguments, state);
     Optional<Cutover> repeated = repetition.byMeaning(RestoreGoal.of(target, timeline, policy));

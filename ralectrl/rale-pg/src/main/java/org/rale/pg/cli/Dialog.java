@@ -60,7 +60,7 @@ final class Dialog {
     turn = wanted;
   }
 
-  /** Shows the plan, and returns false for a dry run. It fails if the administrator declines. */
+  /** Shows the plan, and returns false for a dry run. Fails if the administrator declines. */
   boolean agree(String question, List<String> steps) throws Failure, InterruptedException {
     boolean goesOn = show(steps);
     if (goesOn && turn != null && !arguments.yes()) {
@@ -86,7 +86,7 @@ final class Dialog {
     return !dryRun;
   }
 
-  /** Shows what follows from a yes, in sentences. It fails if the administrator declines. */
+  /** Shows what follows from a yes, in sentences, and fails if the administrator declines. */
   void confirm(String question, List<String> consequences) throws Failure {
     plan.addAll(consequences);
     consequences.forEach(this::progress);
@@ -153,7 +153,7 @@ final class Dialog {
    * Returns the repository that the options name, or else the cluster's, with the schedule that
    * they give.
    */
-  BackupPolicy policy(@Nullable BackupPolicy stored, String cluster) throws Failure {
+  BackupPolicy parseBackupOptions(@Nullable BackupPolicy stored, String cluster) throws Failure {
     BackupPolicy base = stored;
     boolean directory = arguments.has(CommonOptions.REPOSITORY);
     if (directory && arguments.has(CommonOptions.PGBACKREST_CONFIG)) {
@@ -204,12 +204,12 @@ final class Dialog {
   /** Returns whether the options choose a stanza, or a repository other than the stored one. */
   boolean namesStanza(BackupPolicy stored) throws Failure {
     return arguments.has(CommonOptions.STANZA)
-        || !policy(stored, stored.stanza()).path().equals(stored.path());
+        || !parseBackupOptions(stored, stored.stanza()).path().equals(stored.path());
   }
 
-  /** Returns how {@link #policy} comes by its stanza. */
+  /** Returns how {@link #parseBackupOptions} comes by its stanza. */
   TypedOrder.Source source(@Nullable BackupPolicy stored, String cluster) throws Failure {
-    if (stored != null && stored.options().equals(policy(stored, cluster).options())) {
+    if (stored != null && stored.options().equals(parseBackupOptions(stored, cluster).options())) {
       return TypedOrder.Source.STORED;
     }
     return arguments.has(CommonOptions.STANZA)

@@ -34,8 +34,10 @@ final class BackupActionsTest {
   void ownConfigurationGetsNoRetentionThatNobodyChose() throws Failure {
     var stored = new BackupPolicy(BackupPolicy.Location.DIRECTORY, "/backup", "main", null, 9);
 
-    assertThat(dialog("--pgbackrest-config", "/own.conf").policy(stored, "main").keep()).isZero();
-    assertThat(dialog("--repository", "/backup").policy(stored, "main").keep()).isEqualTo(9);
+    assertThat(dialog("--pgbackrest-config", "/own.conf").parseBackupOptions(stored, "main").keep())
+        .isZero();
+    assertThat(dialog("--repository", "/backup").parseBackupOptions(stored, "main").keep())
+        .isEqualTo(9);
   }
 
   @Test
