@@ -168,9 +168,9 @@ public final class ConfigurationText {
                 problems)
             .orElseThrow(() ->
                 Failure.failed(
-                    hba + ": " + problems.get(0).message(),
+                    hba + ": " + problems.getFirst().message(),
                     Files.isReadable(hba)
-                        ? problems.get(0).hint()
+                        ? problems.getFirst().hint()
                         : "Run this on a database server, as root."));
     Map<String, String> settings = new TreeMap<>();
     for (String name : files.settings().keySet()) {
@@ -224,9 +224,8 @@ public final class ConfigurationText {
     List<String> removed = before.rules();
     List<String> added = after.rules();
     while (!removed.isEmpty() && !added.isEmpty()) {
-      int first = removed.get(0).equals(added.get(0)) ? 1 : 0;
-      int last =
-          first == 0 && removed.get(removed.size() - 1).equals(added.get(added.size() - 1)) ? 1 : 0;
+      int first = removed.getFirst().equals(added.getFirst()) ? 1 : 0;
+      int last = first == 0 && removed.getLast().equals(added.getLast()) ? 1 : 0;
       if (first + last == 0) {
         break;
       }

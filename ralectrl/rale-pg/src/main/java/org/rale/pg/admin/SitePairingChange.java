@@ -118,7 +118,7 @@ public record SitePairingChange(ClusterAdmin admin, Consumer<String> warn) {
   static List<String> check(ClusterState state, Map<String, Map<String, String>> settings)
       throws Failure {
     if (!state.missing().isEmpty()) {
-      String name = state.missing().get(0);
+      String name = state.missing().getFirst();
       throw Failure.failed(
           "the agent of " + name + " is not running, so it is not known to support a second site",
           "Start it. If that server is gone, run rale-pg forget --node " + name + ".");

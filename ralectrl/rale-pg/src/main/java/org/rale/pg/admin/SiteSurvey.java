@@ -95,19 +95,17 @@ public final class SiteSurvey implements AutoCloseable {
       replies.put(address, new SiteReply.Silence(address, "no answer"));
       open.add(address);
       SiteLink link = take(address);
-      Thread thread =
-          new Thread(
-              () -> {
-                SiteReply reply = link.ask();
-                if (!prompt.isOver()) {
-                  hasPromptReply = true;
-                }
-                putBack(address, link);
-                arrived.add(reply);
-              },
-              "site-survey");
-      thread.setDaemon(true);
-      thread.start();
+      Thread.ofPlatform()
+          .name("site-survey")
+          .daemon()
+          .start(() -> {
+            SiteReply reply = link.ask();
+            if (!prompt.isOver()) {
+              hasPromptReply = true;
+            }
+            putBack(address, link);
+            arrived.add(reply);
+          });
     }
 
     /** Returns whether each server has taken more than half of its time. */

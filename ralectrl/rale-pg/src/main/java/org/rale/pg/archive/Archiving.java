@@ -269,7 +269,7 @@ public final class Archiving {
     if (!queue.refused().isEmpty()) {
       return needsBackup(
           "archive_command refuses %s, of which the archive may have an incomplete copy"
-              .formatted(queue.refused().get(0)),
+              .formatted(queue.refused().getFirst()),
           "remove that copy",
           cluster);
     }

@@ -43,9 +43,9 @@ public final class ArchiveCheck {
         archives ? List.of("archive_command", "restore_command") : List.of("restore_command")) {
       try {
         for (List<String> command : commandsOf(files.unescaped(setting))) {
-          if (!isInstalled(command.get(0))) {
+          if (!isInstalled(command.getFirst())) {
             return unusable(
-                setting, "the program " + command.get(0) + " is not installed", "install it");
+                setting, "the program " + command.getFirst() + " is not installed", "install it");
           }
           rehearse(command, setting.equals("archive_command"));
         }
@@ -109,8 +109,8 @@ public final class ArchiveCheck {
         : Stream.of(unquoted.split("&&|[;|]"))
             .map(command -> List.of(command.strip().split("\\s+")))
             .takeWhile(words ->
-                (Text.consistsOf(words.get(0), PATH_MARKS) || words.get(0).equals("["))
-                    && !words.get(0).matches("\\.|source|export|cd|mkdir|if|case|for|while"))
+                (Text.consistsOf(words.getFirst(), PATH_MARKS) || words.getFirst().equals("["))
+                    && !words.getFirst().matches("\\.|source|export|cd|mkdir|if|case|for|while"))
             .toList();
   }
 
@@ -121,8 +121,8 @@ public final class ArchiveCheck {
   }
 
   private void rehearse(List<String> words, boolean writes) throws IOException, OperationException {
-    String name = Disk.name(Path.of(words.get(0)));
-    String last = words.get(words.size() - 1);
+    String name = Disk.name(Path.of(words.getFirst()));
+    String last = words.getLast();
     Optional<List<String>> base = pgBackRestOf(words);
     if (base.isPresent()) {
       rehearsePgBackRest(base.get(), writes);
@@ -143,7 +143,7 @@ public final class ArchiveCheck {
         .filter(word -> word.matches("--(no-)?(stanza|config|repo[0-9]).*"))
         .forEach(base::add);
     boolean plain =
-        Disk.name(Path.of(words.get(0))).equals("pgbackrest")
+        Disk.name(Path.of(words.getFirst())).equals("pgbackrest")
             && base.stream().anyMatch(word -> word.startsWith("--stanza="))
             && base.stream()
                 .skip(1)

@@ -111,9 +111,9 @@ public final class Branches {
           || restore(lineage).isPresent()
           || later.stream().anyMatch(each -> each.wal().endOn(number) > 0)) {
         if (!isSuperseded(lineage, later)) {
-          candidates.add(0, lineage);
+          candidates.addFirst(lineage);
         }
-        later.add(0, lineage);
+        later.addFirst(lineage);
       }
     }
     // One whose backups have expired matters only while it has the latest commit.
@@ -121,7 +121,7 @@ public final class Branches {
     for (Lineage each : List.copyOf(candidates)) {
       if (each.backups().isEmpty()
           && usable.size() == 1
-          && lastCommit(each).time().isBefore(lastCommit(usable.get(0)).time())) {
+          && lastCommit(each).time().isBefore(lastCommit(usable.getFirst()).time())) {
         candidates.remove(each);
       }
     }
@@ -314,7 +314,7 @@ public final class Branches {
             backups.isEmpty()
                 ? "no backup"
                 : "backup "
-                    + backups.get(backups.size() - 1).label()
+                    + backups.getLast().label()
                     + (backups.size() == 1 ? "" : " and %d earlier".formatted(backups.size() - 1)));
   }
 }

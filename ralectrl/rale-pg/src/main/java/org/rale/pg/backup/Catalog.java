@@ -136,7 +136,8 @@ public record Catalog(
         JsonObject status = member(JsonObject.of(repository), "status");
         if (!READABLE.contains(status.number("code"))) {
           List<String> lines = status.text("message").lines().toList();
-          RepositoryError error = RepositoryError.of(lines.isEmpty() ? "" : lines.get(0), lines);
+          RepositoryError error =
+              RepositoryError.of(lines.isEmpty() ? "" : lines.getFirst(), lines);
           throw new OperationException(
               "could not read the repository (%s)".formatted(error.reason()),
               error.remedy().orElse("check that it is reachable"));
@@ -181,7 +182,7 @@ public record Catalog(
     if (stanzas.size() != 1) {
       throw new MalformedException(stanzas.size() + " stanzas");
     }
-    return JsonObject.of(stanzas.get(0));
+    return JsonObject.of(stanzas.getFirst());
   }
 
   private static OperationException notUnderstood(Exception cause) {

@@ -51,7 +51,7 @@ final class GapBackups {
   /** Returns the end of the last one according to the store, which may have any number. */
   static Instant recorded(ClusterState cluster) {
     long seconds = cluster.get(Key.GAP_BACKUP).number();
-    return Instant.ofEpochSecond(Math.max(0, Math.min(seconds, Instant.MAX.getEpochSecond())));
+    return Instant.ofEpochSecond(Math.clamp(seconds, 0, Instant.MAX.getEpochSecond()));
   }
 
   /** A date far in the future holds up nothing. */

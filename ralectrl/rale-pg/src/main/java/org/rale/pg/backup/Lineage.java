@@ -94,7 +94,7 @@ public final class Lineage {
    * Returns the parent, and the LSN at which this timeline has left it; zero if that is unknown.
    */
   public Position fork() {
-    return wal().forks().isEmpty() ? Position.ZERO : wal().forks().get(wal().forks().size() - 1);
+    return wal().forks().isEmpty() ? Position.ZERO : wal().forks().getLast();
   }
 
   /** Returns the backups from which this timeline can be reached, the oldest first. */

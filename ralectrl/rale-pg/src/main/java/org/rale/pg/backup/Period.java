@@ -71,7 +71,7 @@ public record Period(
                 successor);
       }
     }
-    periods.add(0, open);
+    periods.addFirst(open);
     return periods;
   }
 
@@ -80,7 +80,7 @@ public record Period(
       throws IOException, OperationException {
     List<Period> periods =
         leadingTo(branch, branches).stream().filter(each -> !time.isAfter(each.until)).toList();
-    Period period = periods.get(0);
+    Period period = periods.getFirst();
     // A failover makes no difference up to the last commit before its fork.
     for (Period next : periods.subList(1, periods.size())) {
       Lineage later = next.lineage;
@@ -152,9 +152,8 @@ public record Period(
                     backup, branches.events.lastCommit(period.lineage, searched, reach)));
         if (!from.isAfter(to)) {
           boolean adjoins =
-              !ranges.isEmpty()
-                  && !from.isAfter(ranges.get(ranges.size() - 1).to().plus(1, ChronoUnit.MICROS));
-          ranges.add(new Range(adjoins ? ranges.remove(ranges.size() - 1).from() : from, to));
+              !ranges.isEmpty() && !from.isAfter(ranges.getLast().to().plus(1, ChronoUnit.MICROS));
+          ranges.add(new Range(adjoins ? ranges.removeLast().from() : from, to));
         }
       }
     }

@@ -3,7 +3,6 @@ package org.rale.pg.backup;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -175,23 +174,22 @@ record RestorePlan(
   static List<Catalog.Backup> admitted(Target target, Catalog catalog, int version)
       throws OperationException {
     List<Catalog.Backup> backups =
-        new ArrayList<>(catalog.backups().stream().filter(target::admits).toList());
-    Collections.reverse(backups);
+        catalog.backups().reversed().stream().filter(target::admits).toList();
     if (backups.isEmpty()) {
       throw new OperationException(
           (target.label().isEmpty()
               ? "the earliest time that this repository can restore is "
-                  + catalog.backups().get(0).ended()
+                  + catalog.backups().getFirst().ended()
               : "there is no backup "
                   + target.label()
                   + (target.isLatest() ? "" : " that ended before the target")),
           "see rale-pg backup list");
     }
-    Catalog.Database database = backups.get(0).database();
+    Catalog.Database database = backups.getFirst().database();
     if (!database.version().equals(Integer.toString(version))) {
       throw new OperationException(
           "the backup %s is of PostgreSQL %s, but this server has %s"
-              .formatted(backups.get(0).label(), database.version(), version),
+              .formatted(backups.getFirst().label(), database.version(), version),
           "restore it on a cluster that was set up with that version, or open it with --into and"
               + " --bin-directory");
     }
@@ -278,7 +276,7 @@ record RestorePlan(
   /** Branches don't compete for a time before they part. */
   private static Period common(List<Period> periods, Instant time, Branches branches)
       throws IOException, OperationException {
-    Period first = periods.get(0);
+    Period first = periods.getFirst();
     Lineage lineage = first.lineage();
     long shared =
         periods.stream()
@@ -361,14 +359,14 @@ record RestorePlan(
                   .formatted(Period.format(covered), lineage.timeline()));
     }
     List<Catalog.Backup> backups =
-        new ArrayList<>(period.equivalents(latest).stream().filter(target::admits).toList());
-    Collections.reverse(backups);
+        new ArrayList<>(
+            period.equivalents(latest).reversed().stream().filter(target::admits).toList());
     Soundness soundness = new Soundness(branches.archive.catalog());
     backups.sort(
         Comparator.comparing((Catalog.Backup each) -> soundness.isBroken(each.label()))
             .thenComparing(Catalog.Backup::damaged));
     if (last.last().isEmpty()) {
-      last = branches.events.lastCommit(lineage, backups.get(0).begin(), latest.begin());
+      last = branches.events.lastCommit(lineage, backups.getFirst().begin(), latest.begin());
     }
     return new RestorePlan(period, target.time(), backups, latest.end().lsn(), stop, last.last());
   }

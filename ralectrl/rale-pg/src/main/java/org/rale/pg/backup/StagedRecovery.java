@@ -202,7 +202,7 @@ record StagedRecovery(
     long timeline = run.host().directory(directory).control().timeline();
     List<Position> forks =
         new WalDirectory(directory.resolve("pg_wal")).endingAt(timeline, 0).forks();
-    return new Position(timeline, forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn());
+    return new Position(timeline, forks.isEmpty() ? 0 : forks.getLast().lsn());
   }
 
   /**

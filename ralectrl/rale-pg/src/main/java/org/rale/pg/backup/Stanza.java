@@ -44,11 +44,11 @@ public final class Stanza implements ArchivedWal.Reader {
     List<Repository> all = List.of(Repository.of(tools, policy));
     List<String> faults = new ArrayList<>();
     try {
-      all = policy.location() == BackupPolicy.Location.DIRECTORY ? all : all.get(0).all();
+      all = policy.location() == BackupPolicy.Location.DIRECTORY ? all : all.getFirst().all();
     } catch (OperationException e) {
       faults.add(e.text());
       // A repository that hangs must not hide the others.
-      all = LongStream.rangeClosed(1, GUESSED).mapToObj(all.get(0)::numbered).toList();
+      all = LongStream.rangeClosed(1, GUESSED).mapToObj(all.getFirst()::numbered).toList();
     }
     for (Repository each : all) {
       try {
@@ -58,7 +58,7 @@ public final class Stanza implements ArchivedWal.Reader {
       }
     }
     if (catalogs.isEmpty()) {
-      throw new OperationException(faults.get(0));
+      throw new OperationException(faults.getFirst());
     }
     faults.forEach(warn);
     databases.sort(Comparator.comparingLong(each -> Text.number(each.version())));

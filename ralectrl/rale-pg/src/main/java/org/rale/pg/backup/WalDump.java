@@ -114,7 +114,8 @@ public final class WalDump implements WalEvents, AutoCloseable {
     try {
       for (String name : names) {
         // pg_waldump reads the files of only one timeline.
-        files.add(fetched.fetch(name, names.get(0).substring(0, 8) + name.substring(8)).toString());
+        files.add(
+            fetched.fetch(name, names.getFirst().substring(0, 8) + name.substring(8)).toString());
       }
     } catch (OperationException e) {
       if (tools.runner().cancelled()) {

@@ -120,7 +120,7 @@ final class BackupCommand extends OperationCommand {
   /** Checks the command line, and returns its action. */
   private static String action(Dialog dialog) throws Failure {
     List<String> words = dialog.arguments.operands();
-    String action = words.isEmpty() ? "list" : words.get(0).toLowerCase(Locale.ROOT);
+    String action = words.isEmpty() ? "list" : words.getFirst().toLowerCase(Locale.ROOT);
     if (!ACTIONS.contains(action)) {
       throw Failure.usage(
           "backup has no action \"" + action + "\"", ProgramSyntax.actionHint(action, ACTIONS));

@@ -145,9 +145,11 @@ record BackupList(Dialog dialog, Settings settings) {
   private void printBranches(Branches branches) throws IOException, OperationException {
     List<Lineage> all = branches.candidates();
     if (all.size() == 1) {
-      List<Period.Range> ranges = Period.ranges(Period.leadingTo(all.get(0), branches), branches);
-      dialog.say(all.get(0).backups().isEmpty() ? "No backup leads to the present database." : "");
-      printRanges(ranges, all.get(0));
+      List<Period.Range> ranges =
+          Period.ranges(Period.leadingTo(all.getFirst(), branches), branches);
+      dialog.say(
+          all.getFirst().backups().isEmpty() ? "No backup leads to the present database." : "");
+      printRanges(ranges, all.getFirst());
       return;
     }
     record Branch(Lineage lineage, String description, List<Period.Range> ranges) {}
@@ -157,9 +159,7 @@ record BackupList(Dialog dialog, Settings settings) {
       List<Period> periods = Period.leadingTo(each, branches);
       found.add(
           new Branch(
-              each,
-              branches.describe(each),
-              Period.ranges(List.of(periods.get(periods.size() - 1)), branches)));
+              each, branches.describe(each), Period.ranges(List.of(periods.getLast()), branches)));
     }
     dialog.warn("the archive has " + all.size() + " branches, so a restore needs --timeline");
     JsonLine json =

@@ -119,7 +119,8 @@ public final class CommandTable {
     StringBuilder text = new StringBuilder(Picocli.help(GLOBAL)).append("\n\nCommands:\n");
     for (Syntax command : COMMANDS) {
       text.append(
-          "  %-44s  %s\n".formatted(command.synopsis().get(0).split(" ", 2)[1], command.summary()));
+          "  %-44s  %s\n"
+              .formatted(command.synopsis().getFirst().split(" ", 2)[1], command.summary()));
     }
     return text + "\n\"rale-pg COMMAND --help\" explains a command and its options.\n\n" + NOTES;
   }

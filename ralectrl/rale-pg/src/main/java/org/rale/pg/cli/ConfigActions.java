@@ -81,7 +81,7 @@ final class ConfigActions {
     this.listener = listener;
     this.overrides = overrides;
     List<String> words = arguments.operands();
-    this.action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
+    this.action = words.isEmpty() ? "show" : words.getFirst().toLowerCase(Locale.ROOT);
     this.operands = words.isEmpty() ? words : words.subList(1, words.size());
     this.output =
         new ConfigOutput(
@@ -159,7 +159,7 @@ final class ConfigActions {
           case "discard-edits" -> operands.isEmpty() ? "one or more names of servers" : "";
           case "apply" -> operands.size() == 1 ? "" : "one FILE";
           case "show", "rollback" ->
-              operands.isEmpty() || (operands.size() == 1 && Text.number(operands.get(0)) >= 0)
+              operands.isEmpty() || (operands.size() == 1 && Text.number(operands.getFirst()) >= 0)
                   ? ""
                   : "at most the number of a version";
           default -> operands.isEmpty() ? "" : "no arguments";
@@ -190,7 +190,7 @@ final class ConfigActions {
       SharedConfiguration stored =
           operands.isEmpty()
               ? store.current().version()
-              : version(versions(store), Text.number(operands.get(0)));
+              : version(versions(store), Text.number(operands.getFirst()));
       warnIfExposed(stored);
       output.show(
           decrypted(stored), operands.isEmpty() ? AgentConfig.current(admin, output) : Map.of());
@@ -390,7 +390,7 @@ final class ConfigActions {
         }
       }
       case "rollback" -> {
-        long number = operands.isEmpty() ? base.number() - 1 : Text.number(operands.get(0));
+        long number = operands.isEmpty() ? base.number() - 1 : Text.number(operands.getFirst());
         List<SharedConfiguration> known = new ArrayList<>(admin.configuration().history());
         known.add(base);
         return sites.rolledBack(base, version(known, number));
@@ -417,7 +417,7 @@ final class ConfigActions {
                 ? editor
                     .edit(ConfigurationText.format(base, admin.state().site().isPaired()))
                     .toString()
-                : operands.get(0);
+                : operands.getFirst();
         return ConfigurationText.parse(file, editor.read(file), base);
       }
     }

@@ -33,7 +33,7 @@ final class ConfigEditor {
           file.equals("-")
               ? EditorText.read(terminal.in(), new Place("standard input", 0), problems)
               : EditorText.read(ValueParser.path("FILE", file), "Check its name.", problems);
-      return text.orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+      return text.orElseThrow(() -> ConfigFile.invalid(problems.getFirst()));
     } catch (IOException e) {
       throw Failure.failed("could not read standard input: " + e.getMessage(), null);
     }

@@ -181,7 +181,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
             causes.stream()
                 .anyMatch(each ->
                     each.kind() == Cause.Kind.MACHINE
-                        && each.problems().get(0).subject().equals(server.name()));
+                        && each.problems().getFirst().subject().equals(server.name()));
         rows.add(
             new Row(
                 List.of(
@@ -195,7 +195,7 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
                 Color.RED));
       }
     }
-    rows.add(0, new Row(HEADER, Color.BOLD));
+    rows.addFirst(new Row(HEADER, Color.BOLD));
     if (columns(rows).row(HEADER).length() > Screen.WIDTH) {
       rows.replaceAll(ListOutput::withoutAddress);
     }
@@ -236,7 +236,8 @@ record ListOutput(Screen screen, String cluster, StoreNodes store, Instant now) 
   }
 
   private static Columns columns(List<Row> rows) {
-    return Columns.fitting(rows.get(0).cells(), rows.stream().map(Row::cells).toList(), NUMBERS);
+    return Columns.fitting(
+        rows.getFirst().cells(), rows.stream().map(Row::cells).toList(), NUMBERS);
   }
 
   private static Row withoutAddress(Row row) {

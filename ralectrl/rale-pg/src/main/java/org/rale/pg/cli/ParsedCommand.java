@@ -49,7 +49,7 @@ public record ParsedCommand(
       throws Failure {
     ParsedArguments before = ArgumentReader.global(PROGRAM, upToHelp(words));
     List<String> rest = before.positions();
-    String verb = rest.isEmpty() ? "" : rest.get(0).toLowerCase(Locale.ROOT);
+    String verb = rest.isEmpty() ? "" : rest.getFirst().toLowerCase(Locale.ROOT);
     Map<String, String> given = new TreeMap<>(before.options());
     Subcommand command = CommandTable.find(verb);
     List<String> operands = List.of();

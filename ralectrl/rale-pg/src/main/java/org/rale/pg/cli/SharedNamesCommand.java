@@ -39,7 +39,7 @@ final class SharedNamesCommand extends ChangeCommand {
   void change(Dialog dialog, CommandContext context, ClusterAdmin admin)
       throws Failure, InterruptedException {
     List<String> words = context.arguments().operands();
-    String action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
+    String action = words.isEmpty() ? "show" : words.getFirst().toLowerCase(Locale.ROOT);
     if (action.equals("show") && words.size() <= 1) {
       List<String> names = admin.configuration().sharedNames().names();
       dialog.json.field("changed", false).strings("names", names);

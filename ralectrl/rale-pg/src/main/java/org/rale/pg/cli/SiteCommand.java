@@ -115,7 +115,7 @@ final class SiteCommand extends ChangeCommand {
 
   private static String action(ParsedCommand arguments) {
     List<String> words = arguments.operands();
-    return words.isEmpty() ? "" : words.get(0).toLowerCase(Locale.ROOT);
+    return words.isEmpty() ? "" : words.getFirst().toLowerCase(Locale.ROOT);
   }
 
   @Override

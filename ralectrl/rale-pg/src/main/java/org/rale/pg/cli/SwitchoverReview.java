@@ -61,7 +61,7 @@ record SwitchoverReview(
   /** The primary never chooses a barred standby, so that one must be named if there is no other. */
   private static String lastResort(ClusterState state) {
     List<AgentReport> standbys = streaming(state, "");
-    return standbys.size() == 1 && standbys.get(0).barred() ? standbys.get(0).name() : "";
+    return standbys.size() == 1 && standbys.getFirst().barred() ? standbys.getFirst().name() : "";
   }
 
   /** Returns the standbys that a switchover could promote: the named one, or else all. */

@@ -400,7 +400,7 @@ public final class Clone {
       if (!links.isEmpty()) {
         throw new OperationException(
             "the copy has a tablespace or WAL in %s, which would be removed"
-                .formatted(links.get(0).target()),
+                .formatted(links.getFirst().target()),
             "let clone_command put it outside %s".formatted(doomed));
       }
     }

@@ -70,7 +70,7 @@ public final class Divergence {
     Position fork = local.wal().forkFrom(primary.wal());
     if (local.role() == Data.Role.UNMANAGED && primary.wal().endOn(timeline) > 0) {
       // The same number may stand for two different timelines.
-      Position begin = forks.isEmpty() ? Position.ZERO : forks.get(forks.size() - 1);
+      Position begin = forks.isEmpty() ? Position.ZERO : forks.getLast();
       return hasCommitsAfter(begin.isAfter(fork) ? fork : begin);
     }
     return hasCommitsAfter(fork);

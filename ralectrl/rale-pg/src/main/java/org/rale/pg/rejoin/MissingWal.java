@@ -44,12 +44,12 @@ public final class MissingWal {
             .filter(fork -> fork.timeline() >= lastPage.timeline())
             .toList();
     if (lastPage.lsn() < streamable && !ahead.isEmpty()) {
-      long start = segments.floor(ahead.get(0).lsn());
+      long start = segments.floor(ahead.getFirst().lsn());
       List<Position> together =
           ahead.stream().filter(fork -> segments.floor(fork.lsn()) == start).toList();
       // A segment behind a gap would overstate this server's position.
       if (together.size() > 1 && isCompleteUpTo(start, lastPage, control)) {
-        fetchUpTo(together.get(together.size() - 1), segments, primary);
+        fetchUpTo(together.getLast(), segments, primary);
       }
     }
     return new Job.Result.Done();

@@ -89,10 +89,10 @@ final class NewDatabases {
           .advance(1, record -> steps.add(new Step(record.previous(), record.nextXid())));
       if (steps.isEmpty()) {
         break;
-      } else if (lsn < fork.lsn() && steps.get(0).nextXid().isPresent()) {
-        return steps.get(0).nextXid();
+      } else if (lsn < fork.lsn() && steps.getFirst().nextXid().isPresent()) {
+        return steps.getFirst().nextXid();
       }
-      lsn = steps.get(0).previous();
+      lsn = steps.getFirst().previous();
     }
     return control.checkpoint() < fork.lsn()
         ? OptionalLong.of(control.counters().nextXid())

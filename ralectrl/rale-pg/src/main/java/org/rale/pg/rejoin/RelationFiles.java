@@ -133,10 +133,10 @@ record RelationFiles(Map<String, List<String>> directories) {
     Map<String, List<String>> directories = new TreeMap<>();
     for (String line : source.value(LISTING.formatted(version, NAME)).split(",")) {
       List<String> words = Arrays.asList(line.split(" "));
-      if (words.isEmpty() || !DIRECTORY.matcher(words.get(0)).matches()) {
+      if (words.isEmpty() || !DIRECTORY.matcher(words.getFirst()).matches()) {
         throw source.unexpected();
       }
-      directories.put(words.get(0), words.subList(1, words.size()));
+      directories.put(words.getFirst(), words.subList(1, words.size()));
     }
     return new RelationFiles(directories);
   }

@@ -78,7 +78,7 @@ public final class Rewind {
     if (!endangered.isEmpty()) {
       return new Job.Result.Failed(
           "pg_rewind would delete "
-              + endangered.get(0)
+              + endangered.getFirst()
               + ": move it away, or wait for a clone, which keeps it");
     }
     divergence.keepCommits(job.fork());

@@ -29,7 +29,7 @@ public final class RewindObstacles {
   public static Optional<Problem> find(Path data) throws IOException {
     List<Path> unreadable = unreadable(data, MAX_DEPTH);
     if (!unreadable.isEmpty()) {
-      return Optional.of(describe(unreadable.get(0), data));
+      return Optional.of(describe(unreadable.getFirst(), data));
     }
     UnmanagedFiles files = new UnmanagedFiles(data);
     return Stream.concat(

@@ -102,7 +102,7 @@ public final class StrayFiles {
     RelationFiles own = RelationFiles.of(data);
     List<RelationFiles.File> reusable = within(own, ahead);
     if (!reusable.isEmpty()) {
-      return Optional.of(reusable.get(0).in(data) + " has a number that the primary may reuse");
+      return Optional.of(reusable.getFirst().in(data) + " has a number that the primary may reuse");
     }
     RelationFiles theirs = RelationFiles.of(primary, host.version());
     List<Long> shared = theirs.tablespaces().stream().filter(oid -> !ahead.contains(oid)).toList();

@@ -81,13 +81,13 @@ record AccessSetup(
                + " name that with --certificates. Or do without TLS for PostgreSQL: use --passfile"
                + " on all servers.")
               .formatted(
-                  identities().get(0).name,
-                  identities().get(0).hosts,
+                  identities().getFirst().name,
+                  identities().getFirst().hosts,
                   role(),
                   String.join(", ", files)));
     }
     if (paired && supplied != null) {
-      FollowedSite.requireUsable(supplied.resolve(identities().get(0).name + ".crt"));
+      FollowedSite.requireUsable(supplied.resolve(identities().getFirst().name + ".crt"));
     }
   }
 

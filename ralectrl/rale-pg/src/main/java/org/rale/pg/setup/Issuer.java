@@ -50,7 +50,7 @@ record Issuer(
   void addMachineNames(Path file) throws Failure {
     X509Certificate present;
     try {
-      present = new PemFile(file, raled.account().read(file)).certificates().get(0);
+      present = new PemFile(file, raled.account().read(file)).certificates().getFirst();
     } catch (BadValueException e) {
       throw Failure.failed(String.valueOf(e.reason()), "Remove " + file + ", and run this again.");
     }

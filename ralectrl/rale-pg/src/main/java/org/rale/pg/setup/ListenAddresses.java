@@ -70,7 +70,7 @@ record ListenAddresses(List<String> items) {
         items.stream().anyMatch(former::equalsIgnoreCase)
             ? former::equalsIgnoreCase
             : item ->
-                item.equals(items.get(items.size() - 1))
+                item.equals(items.getLast())
                     && isLiteral(item)
                     && !isWildcard(item)
                     && own(item).isEmpty();

@@ -69,10 +69,10 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
               + used.stream().map(each -> each.data().toString()).collect(Collectors.joining(", ")),
           "Choose one with --adopt DIRECTORY, or make a new one with --port and a free port.");
     } else if (used.size() == 1) {
-      draft.set("data_directory", used.get(0).data());
+      draft.set("data_directory", used.getFirst().data());
     } else if (!displaced.isEmpty()) {
       // Although it is stopped, its clients would take the new database for it.
-      throw hasData(displaced.get(0), draft, founds);
+      throw hasData(displaced.getFirst(), draft, founds);
     }
     managers.requireNone(draft.path("data_directory"));
 

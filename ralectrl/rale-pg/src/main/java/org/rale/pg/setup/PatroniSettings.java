@@ -41,7 +41,7 @@ record PatroniSettings(Yaml local, Yaml dynamic, Path directory) {
         directories.stream()
             .filter(each -> Program.PATRONI.hasUsed(dataIn(local, each)))
             .findFirst()
-            .orElse(directories.get(0));
+            .orElse(directories.getFirst());
     return new PatroniSettings(local, savedIn(dataIn(local, directory), postgres), directory);
   }
 

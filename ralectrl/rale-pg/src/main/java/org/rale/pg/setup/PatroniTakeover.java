@@ -58,7 +58,7 @@ final class PatroniTakeover {
     List<ConfigProblem> problems = new ArrayList<>();
     String text =
         EditorText.read(present(), "Name the file that Patroni runs with.", problems)
-            .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+            .orElseThrow(() -> ConfigFile.invalid(problems.getFirst()));
     Yaml local = Yaml.parse(file.toString(), text);
     // Once Patroni has stopped, only the place of its file or of this command tells where it ran.
     List<Path> directories = new ArrayList<>(Managers.workingDirectoriesOfPatroni(file));
@@ -333,7 +333,7 @@ final class PatroniTakeover {
           SharedConfiguration.NONE
               .with(Map.of("restore_command", command), List.of())
               .settingLines()
-              .get(0);
+              .getFirst();
       postgres.write(
           main, postgres.read(main) + "\n" + Account.bytesOf(line) + "\n", /* secret= */ true);
       listener.changed("added restore_command to " + main);
@@ -373,7 +373,7 @@ final class PatroniTakeover {
               + arguments[0]
               + " failed as user "
               + postgres.name()
-              + (errors.isEmpty() ? "" : " (" + errors.get(errors.size() - 1) + ")"),
+              + (errors.isEmpty() ? "" : " (" + errors.getLast() + ")"),
           "It must be on the PATH, and reach Patroni's store. If that is gone, stop Patroni"
               + " everywhere, and use --adopt DIRECTORY.");
     }

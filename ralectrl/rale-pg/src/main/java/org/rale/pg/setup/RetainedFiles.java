@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -114,8 +113,7 @@ final class RetainedFiles {
       copy(configuration.path("ssl_crl_dir", data, ""));
     }
     // A file is complete before another names it, and includes come after their parents.
-    Collections.reverse(files);
-    for (Path file : files) {
+    for (Path file : files.reversed()) {
       adapt(file);
     }
     if (!copied.isEmpty()) {

@@ -105,11 +105,7 @@ public final class SiteLink implements AutoCloseable {
 
   /** A name lookup can be neither limited nor interrupted, so the asking thread does none. */
   private final ExecutorService worker =
-      Executors.newSingleThreadExecutor(task -> {
-        Thread thread = new Thread(task, "site-link");
-        thread.setDaemon(true);
-        return thread;
-      });
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().name("site-link").daemon().factory());
 
   private Future<?> last = CompletableFuture.completedFuture(null);
   private volatile boolean started;
