@@ -325,23 +325,53 @@ public final class DaemonNode implements NodeLifecycle {
 
   private void submit(long connection, Request request, int timeoutMs, Consumer<Response> reply) {
     Rale node = rale;
+    if (node == null) {
+      answerWhileStarting(request, reply);
+      return;
+    }
+    switch (request) {
+      case Request.Get _,
+          Request.Change _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Leases _,
+          Request.WatchLeader _,
+          Request.Ping _,
+          Request.ListNodes _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _ ->
+          node.submit(connection, request, timeoutMs, reply);
+      case Request.Probe probe ->
+          Objects.requireNonNull(witness)
+              .submit(probe, node.view().membership().members(), timeoutMs, reply);
+      case Request.Status _ ->
+          node.submit(request, timeoutMs, status -> reply.accept(withProcess(status)));
+      case Request.Add add ->
+          node.submit(
+              connection, request, timeoutMs, end -> reply.accept(rotations.explainAdd(add, end)));
+      case Request.Stop _ -> acceptStop(reply);
+    }
+  }
+
+  private void answerWhileStarting(Request request, Consumer<Response> reply) {
     if (request instanceof Request.Stop) {
-      reply.accept(new Response.Stopping());
-      requestStop(true);
-    } else if (node == null) {
+      acceptStop(reply);
+    } else {
       reply.accept(
           request instanceof Request.Status ? withProcess(progress.status()) : progress.refusal());
-    } else if (request instanceof Request.Probe probe) {
-      Objects.requireNonNull(witness)
-          .submit(probe, node.view().membership().members(), timeoutMs, reply);
-    } else if (request instanceof Request.Status) {
-      node.submit(request, timeoutMs, status -> reply.accept(withProcess(status)));
-    } else if (request instanceof Request.Add add) {
-      node.submit(
-          connection, request, timeoutMs, end -> reply.accept(rotations.explainAdd(add, end)));
-    } else {
-      node.submit(connection, request, timeoutMs, reply);
     }
+  }
+
+  private void acceptStop(Consumer<Response> reply) {
+    reply.accept(new Response.Stopping());
+    requestStop(true);
   }
 
   private Response withProcess(Response status) {

@@ -3,6 +3,7 @@ package org.rale.access;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Users.Role;
@@ -37,34 +38,28 @@ public sealed interface Edit {
    */
   static Edit of(
       Users users, AccessRequest request, @Nullable StoredPassword password, boolean owner) {
-    if (request instanceof AccessRequest.AddUser add) {
-      return addUser(users, add, password);
-    } else if (request instanceof AccessRequest.SetPassword set && password != null) {
-      return setPassword(users, set, password);
-    } else if (request instanceof AccessRequest.RemoveUser remove) {
-      User user = users.user(remove.user());
-      return user == null
-          ? noUser(remove.user())
-          : unlessLastAdmin(
-              users,
-              user,
-              new Made(users.withoutUser(user.name()), "user " + user.name() + " removed"),
-              remove.force(),
-              owner);
-    } else if (request instanceof AccessRequest.GrantRole grant) {
-      return grantRole(users, grant);
-    } else if (request instanceof AccessRequest.RevokeRole revoke) {
-      return revokeRole(users, revoke, owner);
-    } else if (request instanceof AccessRequest.AddRole add) {
-      return addRole(users, add.role());
-    } else if (request instanceof AccessRequest.RemoveRole remove) {
-      return removeRole(users, remove.role());
-    } else if (request instanceof AccessRequest.GrantRights grant) {
-      return changeRights(users, grant.role(), grant.rights(), /* add= */ true);
-    } else if (request instanceof AccessRequest.RevokeRights revoke) {
-      return changeRights(users, revoke.role(), revoke.rights(), /* add= */ false);
-    }
-    throw new IllegalArgumentException("not a change of users or roles: " + request);
+    return switch (request) {
+      case AccessRequest.AddUser add -> addUser(users, add, password);
+      case AccessRequest.SetPassword set ->
+          setPassword(users, set, Objects.requireNonNull(password));
+      case AccessRequest.RemoveUser remove -> removeUser(users, remove, owner);
+      case AccessRequest.GrantRole grant -> grantRole(users, grant);
+      case AccessRequest.RevokeRole revoke -> revokeRole(users, revoke, owner);
+      case AccessRequest.AddRole(String role) -> addRole(users, role);
+      case AccessRequest.RemoveRole(String role) -> removeRole(users, role);
+      case AccessRequest.GrantRights(String role, List<AccessRight> rights) ->
+          changeRights(users, role, rights, /* add= */ true);
+      case AccessRequest.RevokeRights(String role, List<AccessRight> rights) ->
+          changeRights(users, role, rights, /* add= */ false);
+      case AccessRequest.Login _,
+          AccessRequest.ListUsers _,
+          AccessRequest.ListRoles _,
+          AccessRequest.CreateToken _,
+          AccessRequest.Join _,
+          AccessRequest.Rotate _,
+          AccessRequest.RotationStep _ ->
+          throw new IllegalArgumentException("not a change of users or roles: " + request);
+    };
   }
 
   private static Edit addUser(
@@ -114,6 +109,15 @@ public sealed interface Edit {
             + user.name()
             + " changed"
             + (set.keep() ? "; the former one is valid, too, until the next change" : ""));
+  }
+
+  private static Edit removeUser(Users users, AccessRequest.RemoveUser remove, boolean owner) {
+    User user = users.user(remove.user());
+    if (user == null) {
+      return noUser(remove.user());
+    }
+    Made made = new Made(users.withoutUser(user.name()), "user " + user.name() + " removed");
+    return unlessLastAdmin(users, user, made, remove.force(), owner);
   }
 
   private static Edit grantRole(Users users, AccessRequest.GrantRole grant) {

@@ -23,7 +23,7 @@ public final class UsersKey {
   /** A single zero byte, the lowest possible key. */
   public static final Bytes KEY = Bytes.wrap(new byte[1]);
 
-  /** The next key after it. */
+  /** The lowest key that clients can use. */
   private static final Bytes NEXT = Bytes.wrap(new byte[2]);
 
   private static final KeyRange ONLY = KeyRange.of(KEY);
@@ -32,64 +32,56 @@ public final class UsersKey {
 
   /** Returns the request without the key, or null if the request is about the key itself. */
   public static @Nullable Request hide(Request request) {
-    if (request instanceof Request.Get get) {
-      return isKey(get.key()) ? null : request;
-    } else if (request instanceof Request.Wait wait) {
-      return isKey(wait.key()) ? null : request;
-    } else if (request instanceof Request.Keys keys) {
-      // Hiding the key removes one from the reply, so request one more.
-      return KEY.startsWith(keys.prefix()) && keys.limit() < Limits.MAX_KEYS
-          ? new Request.Keys(keys.prefix(), keys.limit() + 1)
-          : request;
-    } else if (request instanceof Request.Read read) {
-      if (!touches(read.txn())) {
-        return read;
+    return switch (request) {
+      case Request.Get get -> isKey(get.key()) ? null : request;
+      case Request.Change change -> hide(change);
+      case Request.Read read when touches(read.txn()) -> {
+        Step.Branch txn = hide(read.txn());
+        yield txn == null ? null : new Request.Read(txn, read.local());
       }
-      Step.Branch txn = hide(read.txn());
-      return txn == null ? null : new Request.Read(txn, read.local());
-    } else if (request instanceof Request.Change change) {
-      return hide(change);
-    }
-    if (request instanceof Request.Ping
-        || request instanceof Request.Status
-        || request instanceof Request.ListNodes
-        || request instanceof Request.WatchLeader
-        || request instanceof Request.Watch
-        || request instanceof Request.Leases
-        || request instanceof Request.LeaseKeepAlive
-        || request instanceof Request.LeaseTime
-        || request instanceof Request.Backup
-        || request instanceof Request.BackupPiece
-        || request instanceof Request.Add
-        || request instanceof Request.Remove
-        || request instanceof Request.Move
-        || request instanceof Request.Transfer
-        || request instanceof Request.Probe
-        || request instanceof Request.Stop) {
-      return request;
-    }
-    throw new IllegalStateException("unexpected " + request.getClass());
+      case Request.Wait wait -> isKey(wait.key()) ? null : request;
+      // Hiding the key removes one from the reply, so request one more.
+      case Request.Keys(Bytes prefix, int limit) ->
+          KEY.startsWith(prefix) && limit < Limits.MAX_KEYS
+              ? new Request.Keys(prefix, limit + 1)
+              : request;
+      case Request.Read _,
+          Request.Watch _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Leases _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _,
+          Request.Probe _,
+          Request.Stop _ ->
+          request;
+    };
   }
 
   private static @Nullable Request hide(Request.Change change) {
-    StoreCommand command = change.command();
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      return isKey(ofKey.key()) ? null : change;
-    } else if (command instanceof StoreCommand.Txn txn) {
-      return names(txn) ? null : change;
-    } else if (command instanceof StoreCommand.NestedTxn nested && touches(nested.txn())) {
-      Step.Branch txn = hide(nested.txn());
-      return txn == null ? null : change.with(new StoreCommand.NestedTxn(nested.origin(), txn));
-    }
-    if (command instanceof StoreCommand.NestedTxn
-        || command instanceof StoreCommand.Compact
-        || command instanceof StoreCommand.Advance
-        || command instanceof StoreCommand.LeaseGrant
-        || command instanceof StoreCommand.LeaseRevoke
-        || command instanceof StoreCommand.OfLeader) {
-      return change;
-    }
-    throw new IllegalStateException("unexpected " + command.getClass());
+    return switch (change.command()) {
+      case StoreCommand.OfKey ofKey -> isKey(ofKey.key()) ? null : change;
+      case StoreCommand.Txn txn -> names(txn) ? null : change;
+      case StoreCommand.NestedTxn nested when touches(nested.txn()) -> {
+        Step.Branch txn = hide(nested.txn());
+        yield txn == null ? null : change.with(new StoreCommand.NestedTxn(nested.origin(), txn));
+      }
+      case StoreCommand.NestedTxn _,
+          StoreCommand.Compact _,
+          StoreCommand.Advance _,
+          StoreCommand.LeaseGrant _,
+          StoreCommand.LeaseRevoke _,
+          StoreCommand.OfLeader _ ->
+          change;
+    };
   }
 
   private static boolean names(StoreCommand.Txn txn) {
@@ -110,17 +102,15 @@ public final class UsersKey {
 
   /** Whether any part of the transaction starts before the first client key. */
   private static boolean touches(Step step) {
-    if (step instanceof Step.Put put) {
-      return isKey(put.key());
-    } else if (step instanceof Step.Delete delete) {
-      return touches(delete.range());
-    } else if (step instanceof Step.Read read) {
-      return touches(read.range());
-    }
-    Step.Branch txn = (Step.Branch) step;
-    return txn.compares().stream().anyMatch(compare -> touches(compare.range()))
-        || txn.then().stream().anyMatch(UsersKey::touches)
-        || txn.otherwise().stream().anyMatch(UsersKey::touches);
+    return switch (step) {
+      case Step.Put put -> isKey(put.key());
+      case Step.Delete delete -> touches(delete.range());
+      case Step.Read read -> touches(read.range());
+      case Step.Branch txn ->
+          txn.compares().stream().anyMatch(compare -> touches(compare.range()))
+              || txn.then().stream().anyMatch(UsersKey::touches)
+              || txn.otherwise().stream().anyMatch(UsersKey::touches);
+    };
   }
 
   private static boolean touches(KeyRange range) {
@@ -157,16 +147,18 @@ public final class UsersKey {
   }
 
   private static @Nullable Step hide(Step step) {
-    if (step instanceof Step.Put put) {
-      return isKey(put.key()) ? null : put;
-    } else if (step instanceof Step.Delete delete) {
-      KeyRange range = hide(delete.range());
-      return range == null ? null : new Step.Delete(range, delete.previous());
-    } else if (step instanceof Step.Read read) {
-      KeyRange range = hide(read.range());
-      return range == null ? null : new Step.Read(range, read.limit(), read.at(), read.extent());
-    }
-    return hide((Step.Branch) step);
+    return switch (step) {
+      case Step.Put put -> isKey(put.key()) ? null : put;
+      case Step.Delete delete -> {
+        KeyRange range = hide(delete.range());
+        yield range == null ? null : new Step.Delete(range, delete.previous());
+      }
+      case Step.Read read -> {
+        KeyRange range = hide(read.range());
+        yield range == null ? null : new Step.Read(range, read.limit(), read.at(), read.extent());
+      }
+      case Step.Branch txn -> hide(txn);
+    };
   }
 
   /** Returns null if the range has only the key. */

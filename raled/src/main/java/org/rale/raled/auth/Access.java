@@ -277,7 +277,7 @@ public final class Access implements AutoCloseable {
   /**
    * Carries out a request about users and roles, if the caller is an administrator.
    *
-   * @param request no login
+   * @param request neither a login nor a JOIN
    */
   public void administer(
       Caller caller,
@@ -291,27 +291,42 @@ public final class Access implements AutoCloseable {
       reply.accept(new AccessResponse.Refused(refusal));
       return;
     }
-    if (request instanceof AccessRequest.CreateToken) {
-      joins.submit(caller, from, request, reply);
-      return;
+    switch (request) {
+      case AccessRequest.CreateToken _ -> joins.submit(caller, from, request, reply);
+      case AccessRequest.Rotate _, AccessRequest.RotationStep _ ->
+          rotations.submit(caller, from, request, reply);
+      case AccessRequest.AddUser _,
+          AccessRequest.SetPassword _,
+          AccessRequest.RemoveUser _,
+          AccessRequest.GrantRole _,
+          AccessRequest.RevokeRole _,
+          AccessRequest.ListUsers _,
+          AccessRequest.AddRole _,
+          AccessRequest.RemoveRole _,
+          AccessRequest.GrantRights _,
+          AccessRequest.RevokeRights _,
+          AccessRequest.ListRoles _ ->
+          administration.submit(
+              request,
+              isRequired(client) || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
+              timeoutMs,
+              response -> {
+                logChange(request, response, name(caller, from));
+                reply.accept(response);
+              });
+      case AccessRequest.Login _, AccessRequest.Join _ ->
+          throw new IllegalArgumentException("not a request of an administrator: " + request);
     }
-    if (request instanceof AccessRequest.Rotate || request instanceof AccessRequest.RotationStep) {
-      rotations.submit(caller, from, request, reply);
-      return;
+  }
+
+  /** Logs a change of users or roles that was made, or may have been made. */
+  private static void logChange(AccessRequest request, AccessResponse response, String author) {
+    if (response instanceof AccessResponse.Done(String message) && request.changes()) {
+      log.info("{} (by {})", message, author);
+    } else if (response instanceof AccessResponse.Refused(Failed failure)
+        && failure.code() == ErrorCode.UNKNOWN_OUTCOME) {
+      log.info("{} (by {})", failure.message(), author);
     }
-    administration.submit(
-        request,
-        isRequired(client) || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
-        timeoutMs,
-        response -> {
-          if (response instanceof AccessResponse.Done done && request.changes()) {
-            log.info("{} (by {})", done.message(), name(caller, from));
-          } else if (response instanceof AccessResponse.Refused refused
-              && refused.failure().code() == ErrorCode.UNKNOWN_OUTCOME) {
-            log.info("{} (by {})", refused.failure().message(), name(caller, from));
-          }
-          reply.accept(response);
-        });
   }
 
   /** Carries out a JOIN. A wrong token is counted, logged and delayed like a wrong password. */

@@ -131,13 +131,15 @@ public final class Authenticator {
     checkPassword(
         login,
         result -> {
-          if (result instanceof LoginResult.Accepted accepted) {
-            if (login.equals(latest) && !keepsCaller) {
-              caller = accepted.caller();
+          switch (result) {
+            case LoginResult.Accepted(Caller.User user) -> {
+              if (login.equals(latest) && !keepsCaller) {
+                caller = user;
+              }
+              reply.accept(done);
             }
-            reply.accept(done);
-          } else {
-            reply.accept(new AccessResponse.Refused(((LoginResult.Refused) result).failure()));
+            case LoginResult.Refused(Failed failure) ->
+                reply.accept(new AccessResponse.Refused(failure));
           }
         });
   }

@@ -87,11 +87,31 @@ public record Authorizer(Access access) {
    * any other is checked instead. A MOVE may be what the cluster needs to get a leader.
    */
   private static boolean isHeld(Request request) {
-    return request.ordering() == Request.Ordering.SEQUENCED
-        || request instanceof Request.LeaseKeepAlive
-        || request instanceof Request.Add
-        || request instanceof Request.Remove
-        || request instanceof Request.Transfer;
+    return switch (request) {
+      case Request.Change _,
+          Request.LeaseKeepAlive _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Transfer _ ->
+          true;
+      case Request.Get get -> get.ordering() == Request.Ordering.SEQUENCED;
+      case Request.Read _,
+          Request.Keys _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.Leases _,
+          Request.LeaseTime _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Move _,
+          Request.Probe _,
+          Request.Stop _ ->
+          false;
+    };
   }
 
   private void check(

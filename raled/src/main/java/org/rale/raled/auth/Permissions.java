@@ -1,5 +1,6 @@
 package org.rale.raled.auth;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -42,20 +43,24 @@ public final class Permissions {
 
   /** Returns the refusal, or null if the caller may. */
   public static @Nullable Failed refusal(Caller caller, Need need, Users users) {
-    if (need instanceof Need.Nothing || caller instanceof Caller.Administrator) {
+    if (need instanceof Need.Nothing) {
       return null;
     }
-    if (caller instanceof Caller.Joining) {
-      return need instanceof Need.State
-          ? null
-          : forbidden(
-              "the client's certificate names no member's address, so it may only add its own"
-                  + " node",
-              "an administrator can REMOVE the node's former entry, or log in as a user");
-    }
-    if (!(caller instanceof Caller.User login)) {
-      return Access.NOT_LOGGED_IN;
-    }
+    return switch (caller) {
+      case Caller.Administrator _ -> null;
+      case Caller.User login -> refusalOfLogin(login, need, users);
+      case Caller.Joining _ ->
+          need instanceof Need.State
+              ? null
+              : forbidden(
+                  "the client's certificate names no member's address, so it may only add its own"
+                      + " node",
+                  "an administrator can REMOVE the node's former entry, or log in as a user");
+      case Caller.Nobody _ -> Access.NOT_LOGGED_IN;
+    };
+  }
+
+  private static @Nullable Failed refusalOfLogin(Caller.User login, Need need, Users users) {
     if (login.proof() != null && login.proof().equals(users.nodeKey())) {
       return need instanceof Need.State
           ? null
@@ -79,37 +84,35 @@ public final class Permissions {
   }
 
   private static @Nullable Failed refusal(User user, Need need, Users users) {
-    if (need instanceof Need.Keys keys) {
-      for (Need.Part part : keys.parts()) {
-        // ConfigurationGuard judges a range that begins before these keys.
-        if (part.kind() == Kind.WRITE
-            && ConfigurationGuard.PROTECTED.contains(part.range().from())) {
-          return refusal(user, new Need.Admin(), users);
-        }
-        if (!users.allows(user, part.kind(), part.range())) {
-          return lacks(user, part);
-        }
+    return switch (need) {
+      case Need.Keys(List<Need.Part> parts) -> refusalOfKeys(user, parts, users);
+      case Need.AnyWrite _ ->
+          users.allowsAny(user, Kind.WRITE)
+              ? null
+              : forbidden(
+                  "user " + user.name() + " may not write any key, and so may not grant a lease",
+                  "an administrator can allow it: ROLE GRANT role WRITE prefix");
+      case Need.Admin _ ->
+          forbidden(
+              "user " + user.name() + " is not an administrator",
+              "an administrator can make it one: USER GRANT " + user.name() + " admin");
+      // Authorizer looks up the lease's keys, and then asks for the right to write them.
+      case Need.KeysOfLease _ -> null;
+      case Need.Nothing _, Need.State _, Need.Login _ -> null;
+    };
+  }
+
+  private static @Nullable Failed refusalOfKeys(User user, List<Need.Part> parts, Users users) {
+    for (Need.Part part : parts) {
+      // ConfigurationGuard judges a range that begins before these keys.
+      if (part.kind() == Kind.WRITE && ConfigurationGuard.PROTECTED.contains(part.range().from())) {
+        return refusal(user, new Need.Admin(), users);
       }
-      return null;
+      if (!users.allows(user, part.kind(), part.range())) {
+        return lacks(user, part);
+      }
     }
-    if (need instanceof Need.AnyWrite && !users.allowsAny(user, Kind.WRITE)) {
-      return forbidden(
-          "user " + user.name() + " may not write any key, and so may not grant a lease",
-          "an administrator can allow it: ROLE GRANT role WRITE prefix");
-    }
-    if (need instanceof Need.Admin) {
-      return forbidden(
-          "user " + user.name() + " is not an administrator",
-          "an administrator can make it one: USER GRANT " + user.name() + " admin");
-    }
-    if (need instanceof Need.Nothing
-        || need instanceof Need.State
-        || need instanceof Need.Login
-        || need instanceof Need.AnyWrite
-        || need instanceof Need.KeysOfLease) {
-      return null;
-    }
-    throw new IllegalStateException("unexpected " + need.getClass());
+    return null;
   }
 
   private static Failed lacks(User user, Need.Part part) {

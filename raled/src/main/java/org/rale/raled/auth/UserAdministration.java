@@ -65,12 +65,26 @@ record UserAdministration(
 
   /** Returns the user's new login, or null if the request has no password. */
   private static AccessRequest.@Nullable Login login(AccessRequest request) {
-    if (request instanceof AccessRequest.AddUser add && add.password() != null) {
-      return new AccessRequest.Login(add.user(), add.password());
-    }
-    return request instanceof AccessRequest.SetPassword set
-        ? new AccessRequest.Login(set.user(), set.password())
-        : null;
+    return switch (request) {
+      case AccessRequest.AddUser add ->
+          add.password() == null ? null : new AccessRequest.Login(add.user(), add.password());
+      case AccessRequest.SetPassword set -> new AccessRequest.Login(set.user(), set.password());
+      case AccessRequest.RemoveUser _,
+          AccessRequest.GrantRole _,
+          AccessRequest.RevokeRole _,
+          AccessRequest.ListUsers _,
+          AccessRequest.AddRole _,
+          AccessRequest.RemoveRole _,
+          AccessRequest.GrantRights _,
+          AccessRequest.RevokeRights _,
+          AccessRequest.ListRoles _,
+          AccessRequest.Login _,
+          AccessRequest.CreateToken _,
+          AccessRequest.Join _,
+          AccessRequest.Rotate _,
+          AccessRequest.RotationStep _ ->
+          null;
+    };
   }
 
   /**
@@ -113,14 +127,10 @@ record UserAdministration(
     } else if (change.request instanceof AccessRequest.ListRoles) {
       change.reply.accept(before.listRoles());
     } else {
-      Edit edit =
-          Edit.of(before, change.request, change.password, change.caller.equals(Caller.OWNER));
-      if (edit instanceof Edit.Made made) {
-        store(change, revision, made, tries);
-      } else if (edit instanceof Edit.Refused refused) {
-        change.reply.accept(new Refused(refused.failure()));
-      } else {
-        throw new IllegalStateException("unexpected " + edit.getClass());
+      boolean owner = change.caller.equals(Caller.OWNER);
+      switch (Edit.of(before, change.request, change.password, owner)) {
+        case Edit.Made made -> store(change, revision, made, tries);
+        case Edit.Refused(Failed failure) -> change.reply.accept(new Refused(failure));
       }
     }
   }

@@ -131,11 +131,12 @@ public final class HttpGate {
         // Nothing would ever end a watch of a client that has gone.
         return;
       }
-      if (result instanceof LoginResult.Accepted accepted) {
-        answer.setCaller(accepted.caller());
-        endpoint.serve(request, answer);
-      } else {
-        refuse(answer, ((LoginResult.Refused) result).failure());
+      switch (result) {
+        case LoginResult.Accepted(Caller.User caller) -> {
+          answer.setCaller(caller);
+          endpoint.serve(request, answer);
+        }
+        case LoginResult.Refused(Failed failure) -> refuse(answer, failure);
       }
     } finally {
       request.release();

@@ -115,12 +115,11 @@ public final class MemberClient implements AutoCloseable {
     }
 
     void resolved(HostResolver.Answer answer) {
-      if (answer instanceof HostResolver.Answer.Found found) {
-        dial(found.addresses(), EnumSet.noneOf(Layer.class));
-      } else if (answer instanceof HostResolver.Answer.Unknown unknown) {
-        result.completeExceptionally(new IOException(unknown.reason()));
-      } else {
-        throw new IllegalStateException("unexpected " + answer);
+      switch (answer) {
+        case HostResolver.Answer.Found(List<InetAddress> addresses) ->
+            dial(addresses, EnumSet.noneOf(Layer.class));
+        case HostResolver.Answer.Unknown(String reason) ->
+            result.completeExceptionally(new IOException(reason));
       }
     }
 

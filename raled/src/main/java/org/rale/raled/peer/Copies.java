@@ -41,9 +41,22 @@ final class Copies {
 
   /** Whether the message may precede the answer to a Hello. */
   static boolean isNotice(PeerMessage message) {
-    return message instanceof PeerMessage.Moves
-        || message instanceof PeerMessage.History
-        || message instanceof PeerMessage.Duplicate;
+    return switch (message) {
+      case PeerMessage.Raft _,
+          PeerMessage.Leases _,
+          PeerMessage.Forward _,
+          PeerMessage.ForwardReply _,
+          PeerMessage.ForwardLost _,
+          PeerMessage.Members _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Capacities _,
+          PeerMessage.Locations _,
+          PeerMessage.Call _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          false;
+      case PeerMessage.Moves _, PeerMessage.History _, PeerMessage.Duplicate _ -> true;
+    };
   }
 
   /** The part of a message that counts, or null. Only an authenticated node can stop a member. */

@@ -300,15 +300,15 @@ final class Dialer {
   }
 
   private void resolved(PeerRoute dialled, int lookup, HostResolver.Answer answer) {
-    if (answer instanceof HostResolver.Answer.Found found) {
-      dialled.resolved(found.addresses());
-    }
-    if (answer instanceof HostResolver.Answer.Unknown unknown
-        && dialled.size() == 0
-        && isLookingUp(lookup)) {
-      fail(unknown.reason());
-    } else {
-      dialKnown(lookup);
+    switch (answer) {
+      case HostResolver.Answer.Found(List<InetAddress> addresses) -> {
+        dialled.resolved(addresses);
+        dialKnown(lookup);
+      }
+      case HostResolver.Answer.Unknown(String reason)
+          when dialled.size() == 0 && isLookingUp(lookup) ->
+          fail(reason);
+      case HostResolver.Answer.Unknown _ -> dialKnown(lookup);
     }
   }
 

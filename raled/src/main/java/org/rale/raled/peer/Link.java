@@ -184,11 +184,7 @@ final class Link {
    */
   boolean offer(PeerMessage message) {
     long size = MessageSize.of(message);
-    boolean mayUseReserve =
-        Datagrams.carry(message)
-            || message instanceof PeerMessage.ForwardReply
-            || message instanceof PeerMessage.ForwardLost;
-    long maxBytes = mayUseReserve ? MAX_QUEUED_BYTES + RESERVE_BYTES : MAX_QUEUED_BYTES;
+    long maxBytes = mayUseReserve(message) ? MAX_QUEUED_BYTES + RESERVE_BYTES : MAX_QUEUED_BYTES;
     // An empty queue takes any message, since the codec limits the size of a single one.
     long before = queuedBytes.get();
     if (before > 0 && before + size > maxBytes) {
@@ -198,6 +194,26 @@ final class Link {
     unflushedBytes += size;
     unflushed.add(message);
     return true;
+  }
+
+  private static boolean mayUseReserve(PeerMessage message) {
+    return switch (message) {
+      case PeerMessage.Raft _ -> Datagrams.carry(message);
+      case PeerMessage.ForwardReply _, PeerMessage.ForwardLost _ -> true;
+      case PeerMessage.Leases _,
+          PeerMessage.Forward _,
+          PeerMessage.Members _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Capacities _,
+          PeerMessage.Locations _,
+          PeerMessage.Moves _,
+          PeerMessage.History _,
+          PeerMessage.Duplicate _,
+          PeerMessage.Call _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          false;
+    };
   }
 
   /** Sends the messages offered since the last flush. Only the node's loop may call this. */

@@ -314,39 +314,61 @@ final class LinkHandler extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (message instanceof Handshake handshake) {
-      handshakeReceived(handshake);
-    } else if (message instanceof KeepAlive keepAlive) {
-      if (keepAlive.answer()) {
-        keepAliveAnswers++;
-      }
-      // Skipping answers while the channel is not writable keeps a peer that asks endlessly and
-      // reads nothing from filling the memory.
-      if (!keepAlive.answer() && state == State.OPEN && ctx.channel().isWritable()) {
-        ctx.writeAndFlush(writer.encode(ctx.alloc(), new KeepAlive(true)));
-      }
-    } else if (message instanceof PeerMessage peerMessage) {
-      if (state == State.OPEN && link != null && message instanceof Parting parting) {
-        owner.parted(link, parting);
-        close(parting.reason());
-      } else if (state == State.OPEN && link != null) {
-        owner.received(link, peerMessage);
-      } else if (state == State.REFUSED && message instanceof Parting parting) {
-        replyToRefusal = parting;
-        close(parting.reason());
-      } else if (state == State.REFUSED
-          && (message instanceof PeerMessage.Call
-              || message instanceof PeerMessage.History
-              || message instanceof PeerMessage.Members)) {
-        call = peerMessage;
-      } else if (state == State.HANDSHAKE && hello != null && Copies.isNotice(peerMessage)) {
-        owner.notified(this, peerMessage);
-      } else if (state != State.CLOSED) {
-        close("a message arrived before the handshake was complete");
-      }
-    } else {
-      throw new IllegalStateException("not a link message: " + message);
+    switch (message) {
+      case KeepAlive keepAlive -> keepAliveReceived(ctx, keepAlive);
+      case PeerMessage peerMessage -> received(peerMessage);
+      case Handshake handshake -> handshakeReceived(handshake);
+      default -> throw new IllegalStateException("not a link message: " + message);
     }
+  }
+
+  private void keepAliveReceived(ChannelHandlerContext ctx, KeepAlive keepAlive) {
+    if (keepAlive.answer()) {
+      keepAliveAnswers++;
+    }
+    // Skipping answers while the channel is not writable keeps a peer that asks endlessly and
+    // reads nothing from filling the memory.
+    if (!keepAlive.answer() && state == State.OPEN && ctx.channel().isWritable()) {
+      ctx.writeAndFlush(writer.encode(ctx.alloc(), new KeepAlive(true)));
+    }
+  }
+
+  private void received(PeerMessage message) {
+    if (state == State.OPEN && link != null && message instanceof Parting parting) {
+      owner.parted(link, parting);
+      close(parting.reason());
+    } else if (state == State.OPEN && link != null) {
+      owner.received(link, message);
+    } else if (state == State.REFUSED && message instanceof Parting parting) {
+      replyToRefusal = parting;
+      close(parting.reason());
+    } else if (state == State.REFUSED && isCall(message)) {
+      call = message;
+    } else if (state == State.HANDSHAKE && hello != null && Copies.isNotice(message)) {
+      owner.notified(this, message);
+    } else if (state != State.CLOSED) {
+      close("a message arrived before the handshake was complete");
+    }
+  }
+
+  /** Whether a node may send this message to explain itself after a refusal. */
+  private static boolean isCall(PeerMessage message) {
+    return switch (message) {
+      case PeerMessage.Call _, PeerMessage.History _, PeerMessage.Members _ -> true;
+      case PeerMessage.Raft _,
+          PeerMessage.Leases _,
+          PeerMessage.Forward _,
+          PeerMessage.ForwardReply _,
+          PeerMessage.ForwardLost _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Capacities _,
+          PeerMessage.Locations _,
+          PeerMessage.Moves _,
+          PeerMessage.Duplicate _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          false;
+    };
   }
 
   /** Any bytes count as a sign of life, even a part of a long message. */

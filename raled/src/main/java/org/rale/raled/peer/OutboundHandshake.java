@@ -44,29 +44,33 @@ final class OutboundHandshake extends LinkHandshake {
   @Override
   public void handshakeReceived(LinkHandler handler, Handshake answer) {
     boolean wanted = finish(handler);
-    if (wanted && answer instanceof Handshake.Welcome welcome) {
-      welcomed(handler, welcome);
-      return;
+    switch (answer) {
+      case Handshake.Welcome welcome when wanted -> welcomed(handler, welcome);
+      case Refused refused -> endAfterRefusal(handler, refused, wanted);
+      case Handshake.Welcome _, Handshake.Hello _ -> handler.channel().close();
     }
-    if (wanted && answer instanceof Refused refused) {
+  }
+
+  private void endAfterRefusal(LinkHandler handler, Refused refused, boolean wanted) {
+    if (wanted) {
       refused(refused);
     }
-    if (answer instanceof Refused refused && peers.view().self().isForeign(refused.sender())) {
+    if (peers.view().self().isForeign(refused.sender())) {
       if (wanted && isRecorded()) {
         peers.view().callTo(nodeId).ifPresent(handler::tell);
       }
       handler.part(isRecorded() ? peers.claims.reply(nodeId) : peers.claims.denial());
-    } else {
-      if (answer instanceof Refused refused && refused.refusal() == Handshake.Refusal.SAME_ID) {
-        peers
-            .view()
-            .historyFor(refused.sender(), PeerMessage.History.Path.CALL)
-            .ifPresent(handler::tell);
-      } else if (answer instanceof Refused refused && wanted && isRecorded()) {
-        peers.strangers.introduction(refused).ifPresent(handler::tell);
-      }
-      handler.channel().close();
+      return;
     }
+    if (refused.refusal() == Handshake.Refusal.SAME_ID) {
+      peers
+          .view()
+          .historyFor(refused.sender(), PeerMessage.History.Path.CALL)
+          .ifPresent(handler::tell);
+    } else if (wanted && isRecorded()) {
+      peers.strangers.introduction(refused).ifPresent(handler::tell);
+    }
+    handler.channel().close();
   }
 
   @Override

@@ -182,9 +182,10 @@ public final class Witness implements AutoCloseable {
             answer -> {
               resolved.put(
                   host,
-                  answer instanceof HostResolver.Answer.Found found
-                      ? found.addresses()
-                      : List.of());
+                  switch (answer) {
+                    case HostResolver.Answer.Found found -> found.addresses();
+                    case HostResolver.Answer.Unknown _ -> List.of();
+                  });
               if (resolved.size() == hosts.size()) {
                 connect();
               }

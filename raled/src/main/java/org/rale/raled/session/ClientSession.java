@@ -162,9 +162,7 @@ public final class ClientSession {
    */
   public void submit(Caller caller, Request request, int timeoutMs, Consumer<Response> reply) {
     // Nodes and ralectrl DOCTOR ask for the state, and are no clients to be changed.
-    if (!(request instanceof Request.Ping
-        || request instanceof Request.Status
-        || request instanceof Request.ListNodes)) {
+    if (!asksOnlyForState(request)) {
       noteIfWithoutLogin(caller);
     }
     if (request instanceof Request.Remove remove
@@ -177,6 +175,31 @@ public final class ClientSession {
     }
     Request completed = withAddress(usesReserve ? withReserve(request) : request);
     new NodeRequest(this, caller, completed, timeoutMs, reply).submit();
+  }
+
+  private static boolean asksOnlyForState(Request request) {
+    return switch (request) {
+      case Request.Get _,
+          Request.Change _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Leases _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _,
+          Request.Probe _,
+          Request.Stop _ ->
+          false;
+      case Request.Ping _, Request.Status _, Request.ListNodes _ -> true;
+    };
   }
 
   /** Lets the later requests use the leases, space and watches that are kept for rale-pg (S-29). */
@@ -314,12 +337,24 @@ public final class ClientSession {
     @Override
     public void start() {
       Consumer<AccessResponse> answered = response -> execute(() -> finish(response));
-      if (request instanceof AccessRequest.Login login) {
-        authenticator.logIn(login, answered);
-      } else if (request instanceof AccessRequest.Join join) {
-        authenticator.join(join, answered);
-      } else {
-        shared.access.administer(caller, channel, request, timeoutMs, answered);
+      switch (request) {
+        case AccessRequest.Login login -> authenticator.logIn(login, answered);
+        case AccessRequest.Join join -> authenticator.join(join, answered);
+        case AccessRequest.AddUser _,
+            AccessRequest.SetPassword _,
+            AccessRequest.RemoveUser _,
+            AccessRequest.GrantRole _,
+            AccessRequest.RevokeRole _,
+            AccessRequest.ListUsers _,
+            AccessRequest.AddRole _,
+            AccessRequest.RemoveRole _,
+            AccessRequest.GrantRights _,
+            AccessRequest.RevokeRights _,
+            AccessRequest.ListRoles _,
+            AccessRequest.CreateToken _,
+            AccessRequest.Rotate _,
+            AccessRequest.RotationStep _ ->
+            shared.access.administer(caller, channel, request, timeoutMs, answered);
       }
     }
 

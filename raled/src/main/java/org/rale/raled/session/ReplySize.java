@@ -26,45 +26,58 @@ public final class ReplySize {
 
   /** Returns the size in bytes; 0 for short replies. */
   public static long of(Response response) {
-    if (response instanceof Response.Value value) {
-      return value.value().length() <= SHORT_VALUE_BYTES ? 0 : value.value().length();
-    } else if (response instanceof Response.NestedTxn txn) {
-      return of(txn.result());
-    } else if (response instanceof Response.Events events) {
-      return events.changes().stream().mapToLong(ReplySize::of).sum();
-    } else if (response instanceof Response.KeyList list) {
-      return ofKeys(list.keys());
-    } else if (response instanceof Response.LeaseTime time) {
-      return ofKeys(time.keys());
-    } else if (response instanceof Response.Txn txn) {
-      return txn.results().stream().mapToLong(ReplySize::of).sum();
-    } else if (response instanceof Response.LeaseList list) {
-      return (long) ROW_BYTES * list.leases().size();
-    }
-    return response instanceof Response.BackupPart part ? part.data().length() : 0;
+    return switch (response) {
+      case Response.Value value ->
+          value.value().length() <= SHORT_VALUE_BYTES ? 0 : value.value().length();
+      case Response.Stored _, Response.Deleted _ -> 0;
+      case Response.NestedTxn txn -> of(txn.result());
+      case Response.Events events -> events.changes().stream().mapToLong(ReplySize::of).sum();
+      case Response.KeyList list -> ofKeys(list.keys());
+      case Response.LeaseTime time -> ofKeys(time.keys());
+      case Response.Txn txn -> txn.results().stream().mapToLong(ReplySize::of).sum();
+      case Response.LeaseList list -> (long) ROW_BYTES * list.leases().size();
+      case Response.BackupPart part -> part.data().length();
+      case Response.Failed _,
+          Response.LeaseKept _,
+          Response.LeaseGranted _,
+          Response.LeaseRevoked _,
+          Response.Compacted _,
+          Response.Pong _,
+          Response.Probed _,
+          Response.Stopping _,
+          Response.BackupBegun _,
+          Response.Added _,
+          Response.Removed _,
+          Response.Moved _,
+          Response.Transferred _,
+          Response.Leader _,
+          Response.Nodes _,
+          Response.StatusReport _ ->
+          0;
+    };
   }
 
   private static long of(StepResult result) {
-    long bytes = 0;
-    if (result instanceof StepResult.Branch branch) {
-      for (StepResult step : branch.results()) {
-        bytes += of(step);
+    return switch (result) {
+      case StepResult.Stored stored ->
+          stored.previous() == null ? 0 : ofRows(List.of(stored.previous()));
+      case StepResult.Found found -> (long) ROW_BYTES * found.items().size() + found.bytes();
+      case StepResult.Deleted deleted -> ofRows(deleted.previous());
+      case StepResult.Branch branch -> {
+        long bytes = 0;
+        for (StepResult step : branch.results()) {
+          bytes += of(step);
+        }
+        yield bytes;
       }
-    } else if (result instanceof StepResult.Found found) {
-      bytes = (long) ROW_BYTES * found.items().size() + found.bytes();
-    } else if (result instanceof StepResult.Deleted deleted) {
-      bytes = ofRows(deleted.previous());
-    } else if (result instanceof StepResult.Stored stored) {
-      bytes = stored.previous() == null ? 0 : ofRows(List.of(stored.previous()));
-    } else {
-      throw new IllegalStateException("unexpected " + result.getClass());
-    }
-    return bytes;
+    };
   }
 
   private static long of(TxnResult result) {
-    Bytes value = result instanceof TxnResult.Got got ? got.value() : null;
-    return value == null ? 0 : value.length();
+    return switch (result) {
+      case TxnResult.Got got -> got.value() == null ? 0 : got.value().length();
+      case TxnResult.Stored _, TxnResult.Deleted _ -> 0;
+    };
   }
 
   /** Returns the size of one event in bytes. */

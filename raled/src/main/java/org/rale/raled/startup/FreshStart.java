@@ -203,7 +203,7 @@ public record FreshStart(
         switch (e.kind()) {
           case REFUSED -> ExitCode.USAGE;
           case LOCKED -> ExitCode.FAILED;
-          default -> ExitCode.BAD_DATA;
+          case DAMAGED, NOT_OURS, FOREIGN, BACKUP, NEWER_VERSION -> ExitCode.BAD_DATA;
         };
     return StartException.of(exitCode, e);
   }

@@ -7,6 +7,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.Form;
@@ -20,6 +21,7 @@ import org.rale.raled.io.Linger;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.session.ClientSession;
 import org.rale.raled.text.LineBuffer.Found;
+import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -222,31 +224,30 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
 
   private void submit(ParsedLine line, ReplyQueue.Entry entry) {
     Caller caller = session.authenticator().caller();
-    if (line instanceof ParsedLine.Parsed parsed) {
-      if (parsed.request() instanceof Request.Stop && !caller.equals(Caller.OWNER)) {
-        entry.answer(stopRefused());
-      } else {
-        session.submit(
-            caller,
-            parsed.request(),
-            parsed.timeoutMs().orElse(defaultTimeoutMs),
-            (Response reply) -> entry.answer(reply));
+    switch (line) {
+      case ParsedLine.Parsed parsed
+          when parsed.request() instanceof Request.Stop && !caller.equals(Caller.OWNER) ->
+          entry.answer(stopRefused());
+      case ParsedLine.Parsed(Request request, _, OptionalInt timeoutMs) ->
+          session.submit(
+              caller,
+              request,
+              timeoutMs.orElse(defaultTimeoutMs),
+              (Response reply) -> entry.answer(reply));
+      case ParsedLine.WithLogin withLogin -> logIn(withLogin, entry);
+      case ParsedLine.Access(AccessRequest request, Form form, OptionalInt timeoutMs) ->
+          session.submit(
+              caller,
+              request,
+              timeoutMs.orElse(defaultTimeoutMs),
+              reply -> entry.answer(ReplyRenderer.render(form, reply)));
+      case ParsedLine.Answered answered -> entry.answer(ReplyRenderer.render(answered));
+      case ParsedLine.Reserve(ParsedLine.Answered ok) -> {
+        session.useReserve();
+        entry.answer(ReplyRenderer.render(ok));
       }
-    } else if (line instanceof ParsedLine.WithLogin withLogin) {
-      logIn(withLogin, entry);
-    } else if (line instanceof ParsedLine.Access access) {
-      session.submit(
-          caller,
-          access.request(),
-          access.timeoutMs().orElse(defaultTimeoutMs),
-          reply -> entry.answer(ReplyRenderer.render(line.form(), reply)));
-    } else if (line instanceof ParsedLine.Answered answered) {
-      entry.answer(ReplyRenderer.render(answered));
-    } else if (line instanceof ParsedLine.Reserve reserve) {
-      session.useReserve();
-      entry.answer(ReplyRenderer.render(reserve.ok()));
-    } else {
-      entry.answer(ReplyRenderer.render((ParsedLine.Rejected) line));
+      case ParsedLine.Rejected rejected -> entry.answer(ReplyRenderer.render(rejected));
+      case ParsedLine.Quit _ -> throw new IllegalStateException("QUIT has no reply");
     }
   }
 

@@ -13,56 +13,59 @@ final class AuthErrors {
   private AuthErrors() {}
 
   /**
-   * @param users those that this node knows after the refusal
+   * Returns the status with which the refused call ends.
+   *
+   * @param users the users and roles that this node knows after the refusal
    */
   static Status of(AccessRequest request, Failed failed, Users users) {
     if (failed.code() != ErrorCode.BAD_REQUEST) {
       return EtcdError.of(failed);
     }
-    if (request instanceof AccessRequest.AddUser add && users.user(add.user()) != null) {
-      return EtcdError.USER_EXISTS.status();
-    }
-    if (request instanceof AccessRequest.AddRole) {
-      return EtcdError.ROLE_EXISTS.status();
-    }
-    String name = userOf(request);
-    User user = name == null ? null : users.user(name);
-    if (name != null && user == null) {
-      return EtcdError.USER_NOT_FOUND.status();
-    }
-    String role = roleOf(request);
-    if (role != null && !role.equals(AccessRequest.ADMIN) && !users.roles().containsKey(role)) {
-      return EtcdError.ROLE_NOT_FOUND.status();
-    }
-    if (request instanceof AccessRequest.RevokeRole revoke
-        && user != null
-        && !user.roles().contains(revoke.role())) {
-      return EtcdError.ROLE_NOT_GRANTED.status();
-    }
-    return request instanceof AccessRequest.RevokeRights && !AccessRequest.ADMIN.equals(role)
-        ? EtcdError.PERMISSION_NOT_GRANTED.status()
-        : EtcdError.of(failed);
+    EtcdError known =
+        switch (request) {
+          case AccessRequest.AddUser add ->
+              users.user(add.user()) == null ? null : EtcdError.USER_EXISTS;
+          case AccessRequest.AddRole _ -> EtcdError.ROLE_EXISTS;
+          case AccessRequest.RemoveUser remove -> missingUser(users, remove.user());
+          case AccessRequest.SetPassword set -> missingUser(users, set.user());
+          case AccessRequest.RemoveRole(String role) -> missingRole(users, role);
+          case AccessRequest.GrantRights grant -> missingRole(users, grant.role());
+          case AccessRequest.GrantRole(String user, String role) ->
+              users.user(user) == null ? EtcdError.USER_NOT_FOUND : missingRole(users, role);
+          case AccessRequest.RevokeRole(String user, String role, _) ->
+              missingGrant(users, user, role);
+          case AccessRequest.RevokeRights revoke ->
+              users.roles().containsKey(revoke.role())
+                  ? EtcdError.PERMISSION_NOT_GRANTED
+                  : missingRole(users, revoke.role());
+          case AccessRequest.Login _,
+              AccessRequest.ListUsers _,
+              AccessRequest.ListRoles _,
+              AccessRequest.CreateToken _,
+              AccessRequest.Join _,
+              AccessRequest.Rotate _,
+              AccessRequest.RotationStep _ ->
+              null;
+        };
+    return known == null ? EtcdError.of(failed) : known.status();
   }
 
-  private static @Nullable String userOf(AccessRequest request) {
-    if (request instanceof AccessRequest.RemoveUser remove) {
-      return remove.user();
-    } else if (request instanceof AccessRequest.SetPassword set) {
-      return set.user();
-    } else if (request instanceof AccessRequest.GrantRole grant) {
-      return grant.user();
-    }
-    return request instanceof AccessRequest.RevokeRole revoke ? revoke.user() : null;
+  private static @Nullable EtcdError missingUser(Users users, String user) {
+    return users.user(user) == null ? EtcdError.USER_NOT_FOUND : null;
   }
 
-  private static @Nullable String roleOf(AccessRequest request) {
-    if (request instanceof AccessRequest.GrantRole grant) {
-      return grant.role();
-    } else if (request instanceof AccessRequest.RemoveRole remove) {
-      return remove.role();
-    } else if (request instanceof AccessRequest.GrantRights grant) {
-      return grant.role();
+  private static @Nullable EtcdError missingRole(Users users, String role) {
+    return role.equals(AccessRequest.ADMIN) || users.roles().containsKey(role)
+        ? null
+        : EtcdError.ROLE_NOT_FOUND;
+  }
+
+  private static @Nullable EtcdError missingGrant(Users users, String name, String role) {
+    User user = users.user(name);
+    if (user == null) {
+      return EtcdError.USER_NOT_FOUND;
     }
-    return request instanceof AccessRequest.RevokeRights revoke ? revoke.role() : null;
+    EtcdError missing = missingRole(users, role);
+    return missing != null || user.roles().contains(role) ? missing : EtcdError.ROLE_NOT_GRANTED;
   }
 }

@@ -76,16 +76,20 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   private void loggedIn(
       LoginResult result, boolean required, StreamObserver<AuthenticateResponse> call) {
-    if (result instanceof LoginResult.Accepted accepted) {
-      String token = access.token(accepted.caller());
-      EtcdNode.answer(
-          AuthenticateResponse.newBuilder().setHeader(node.header()).setToken(token).build(), call);
-      return;
+    switch (result) {
+      case LoginResult.Accepted(Caller.User caller) -> {
+        String token = access.token(caller);
+        EtcdNode.answer(
+            AuthenticateResponse.newBuilder().setHeader(node.header()).setToken(token).build(),
+            call);
+      }
+      case LoginResult.Refused(Failed failure) -> {
+        EtcdError wrong = required ? EtcdError.AUTH_FAILED : EtcdError.AUTH_NOT_ENABLED;
+        Status status =
+            failure.code() == ErrorCode.FORBIDDEN ? wrong.status() : EtcdError.of(failure);
+        call.onError(status.asRuntimeException());
+      }
     }
-    Failed failure = ((LoginResult.Refused) result).failure();
-    EtcdError wrong = required ? EtcdError.AUTH_FAILED : EtcdError.AUTH_NOT_ENABLED;
-    Status status = failure.code() == ErrorCode.FORBIDDEN ? wrong.status() : EtcdError.of(failure);
-    call.onError(status.asRuntimeException());
   }
 
   @Override

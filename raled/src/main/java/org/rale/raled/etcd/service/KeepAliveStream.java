@@ -85,27 +85,31 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   }
 
   private void replied(Pending pending, Response response) {
-    LeaseKeepAliveResponse.Builder answer =
-        LeaseKeepAliveResponse.newBuilder().setHeader(node.header()).setID(pending.lease);
-    if (response instanceof Response.LeaseKept kept) {
-      pending.answer = answer.setTTL(kept.ttlMs() / 1_000).build();
-    } else if (response instanceof Failed failed && failed.code() == ErrorCode.LEASE_NOT_FOUND) {
-      pending.answer = answer.build();
-    } else if (response instanceof Failed failed && failed.code() == ErrorCode.OVERLOADED) {
-      EtcdNode.later(TRY_AGAIN_MS, () -> ask(pending));
-      return;
-    } else if (response instanceof Failed failed && Access.isForAddress(failed)) {
-      fail(EtcdError.TIMED_OUT.because(failed));
-      return;
-    } else {
-      boolean stopped =
-          response instanceof Failed failed
-              && (failed.code() == ErrorCode.SHUTTING_DOWN
-                  || failed.code() == ErrorCode.NOT_MEMBER);
-      fail((stopped ? EtcdError.STOPPED : EtcdError.TIMED_OUT).status());
+    if (response instanceof Failed failed && failed.code() != ErrorCode.LEASE_NOT_FOUND) {
+      renewalFailed(pending, failed);
       return;
     }
+    // etcd reports a missing lease as one with no time to live.
+    long ttlMs = response instanceof Failed ? 0 : ((Response.LeaseKept) response).ttlMs();
+    pending.answer =
+        LeaseKeepAliveResponse.newBuilder()
+            .setHeader(node.header())
+            .setID(pending.lease)
+            .setTTL(ttlMs / 1_000)
+            .build();
     answer();
+  }
+
+  private void renewalFailed(Pending pending, Failed failed) {
+    if (failed.code() == ErrorCode.OVERLOADED) {
+      EtcdNode.later(TRY_AGAIN_MS, () -> ask(pending));
+    } else if (Access.isForAddress(failed)) {
+      fail(EtcdError.TIMED_OUT.because(failed));
+    } else {
+      boolean stopped =
+          failed.code() == ErrorCode.SHUTTING_DOWN || failed.code() == ErrorCode.NOT_MEMBER;
+      fail((stopped ? EtcdError.STOPPED : EtcdError.TIMED_OUT).status());
+    }
   }
 
   /** Sends the answers that are next. */

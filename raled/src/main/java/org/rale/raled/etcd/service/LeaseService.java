@@ -81,6 +81,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     node.submit(
         new Request.LeaseTime(request.getID()),
         response -> {
+          if (response instanceof Failed failed && failed.code() != ErrorCode.LEASE_NOT_FOUND) {
+            call.onError(EtcdError.of(failed).asRuntimeException());
+            return;
+          }
           LeaseTimeToLiveResponse.Builder answer =
               LeaseTimeToLiveResponse.newBuilder().setHeader(node.header()).setID(request.getID());
           if (response instanceof Response.LeaseTime time) {
@@ -88,12 +92,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             if (request.getKeys()) {
               time.keys().forEach(key -> answer.addKeys(KeyValues.string(key)));
             }
-          } else if (response instanceof Failed failed
-              && failed.code() == ErrorCode.LEASE_NOT_FOUND) {
-            answer.setTTL(-1);
           } else {
-            call.onError(EtcdError.of((Failed) response).asRuntimeException());
-            return;
+            answer.setTTL(-1);
           }
           EtcdNode.answer(answer.build(), call);
         });

@@ -67,10 +67,10 @@ final class PastReads {
     Iterator<StepResult> results = result.results().iterator();
     for (Step step : txn.steps(result.succeeded())) {
       StepResult own = results.next();
-      if (step instanceof Step.Branch inner) {
-        newest = Math.max(newest, newest(inner, (StepResult.Branch) own));
-      } else if (step instanceof Step.Read read) {
-        newest = Math.max(newest, read.at());
+      switch (step) {
+        case Step.Branch inner -> newest = Math.max(newest, newest(inner, (StepResult.Branch) own));
+        case Step.Read read -> newest = Math.max(newest, read.at());
+        case Step.Put _, Step.Delete _ -> {}
       }
     }
     return newest;
@@ -81,11 +81,16 @@ final class PastReads {
     Iterator<StepResult> results = result.results().iterator();
     for (Step step : txn.steps(result.succeeded())) {
       StepResult own = results.next();
-      if ((step instanceof Step.Branch inner && isCut(inner, (StepResult.Branch) own))
-          || (step instanceof Step.Read read
-              && read.limit() == StoreLimits.MAX_READ_ROWS
-              && own instanceof StepResult.Found found
-              && found.items().size() < found.count())) {
+      boolean cut =
+          switch (step) {
+            case Step.Branch inner -> isCut(inner, (StepResult.Branch) own);
+            case Step.Read read ->
+                read.limit() == StoreLimits.MAX_READ_ROWS
+                    && own instanceof StepResult.Found found
+                    && found.items().size() < found.count();
+            case Step.Put _, Step.Delete _ -> false;
+          };
+      if (cut) {
         return true;
       }
     }

@@ -88,25 +88,46 @@ final class Revisions {
 
   private boolean isReportable(Response response) {
     long applied = appliedIndex.getAsLong();
-    if (response instanceof Response.NestedTxn txn) {
-      return txn.revision() <= applied || changesKeys(txn.result());
-    } else if (response instanceof Response.Deleted deleted) {
-      return deleted.revision() <= applied || deleted.count() > 0;
-    } else if (response instanceof Response.LeaseRevoked revoked) {
-      return revoked.revision() <= applied || revoked.deleted() > 0;
-    } else if (response instanceof Response.Compacted compacted) {
-      return compacted.revision() <= applied;
-    }
-    // A grant names no index, but a leader has applied what it answers.
-    return !(response instanceof Response.LeaseGranted) || node.leads();
+    return switch (response) {
+      case Response.NestedTxn txn -> txn.revision() <= applied || changesKeys(txn.result());
+      case Response.Deleted(int count, long revision) -> revision <= applied || count > 0;
+      case Response.LeaseRevoked(_, int deleted, long revision) ->
+          revision <= applied || deleted > 0;
+      case Response.Compacted(long revision) -> revision <= applied;
+      // A grant names no index, but a leader has applied what it answers.
+      case Response.LeaseGranted _ -> node.leads();
+      case Response.Stored _, Failed _ -> true;
+      // None of etcd's changes has such a reply.
+      case Response.Txn _,
+          Response.Value _,
+          Response.KeyList _,
+          Response.Events _,
+          Response.LeaseKept _,
+          Response.LeaseTime _,
+          Response.LeaseList _,
+          Response.Pong _,
+          Response.Probed _,
+          Response.Stopping _,
+          Response.BackupBegun _,
+          Response.BackupPart _,
+          Response.Added _,
+          Response.Removed _,
+          Response.Moved _,
+          Response.Transferred _,
+          Response.Leader _,
+          Response.Nodes _,
+          Response.StatusReport _ ->
+          true;
+    };
   }
 
   private static boolean changesKeys(StepResult result) {
-    if (result instanceof StepResult.Branch branch) {
-      return branch.results().stream().anyMatch(Revisions::changesKeys);
-    }
-    return result instanceof StepResult.Stored
-        || (result instanceof StepResult.Deleted deleted && deleted.count() > 0);
+    return switch (result) {
+      case StepResult.Branch branch -> branch.results().stream().anyMatch(Revisions::changesKeys);
+      case StepResult.Stored _ -> true;
+      case StepResult.Deleted deleted -> deleted.count() > 0;
+      case StepResult.Found _ -> false;
+    };
   }
 
   /** Makes a revision above this one without changing a key, if the cluster can do so in time. */

@@ -42,15 +42,13 @@ final class TxnWriter {
 
   private static ResponseOp step(RequestOp request, StepResult result, ResponseHeader header) {
     ResponseOp.Builder answer = ResponseOp.newBuilder();
-    if (result instanceof StepResult.Stored stored) {
-      answer.setResponsePut(put(stored, header));
-    } else if (result instanceof StepResult.Deleted deleted) {
-      answer.setResponseDeleteRange(delete(deleted, header));
-    } else if (result instanceof StepResult.Found found) {
-      answer.setResponseRange(range(request.getRequestRange(), found, header));
-    } else {
-      answer.setResponseTxn(
-          transaction(request.getRequestTxn(), (StepResult.Branch) result, header));
+    switch (result) {
+      case StepResult.Stored stored -> answer.setResponsePut(put(stored, header));
+      case StepResult.Deleted deleted -> answer.setResponseDeleteRange(delete(deleted, header));
+      case StepResult.Found found ->
+          answer.setResponseRange(range(request.getRequestRange(), found, header));
+      case StepResult.Branch branch ->
+          answer.setResponseTxn(transaction(request.getRequestTxn(), branch, header));
     }
     return answer.build();
   }
