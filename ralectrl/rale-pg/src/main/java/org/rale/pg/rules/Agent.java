@@ -3,10 +3,12 @@ package org.rale.pg.rules;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.agentkeys.AgentReport;
+import org.rale.agentkeys.Answer;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.Key;
 import org.rale.agentkeys.PauseRisks;
 import org.rale.agentkeys.Roster;
+import org.rale.agentkeys.SharedSettings;
 import org.rale.pg.rules.cycle.JobSlot;
 import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.cycle.Outbox;
@@ -189,12 +191,9 @@ public final class Agent {
     if (seen.since(firstStepAt) >= seen.policy().healthTimeoutMs()) {
       return true;
     }
-    if (seen.server() instanceof Server.Standby) {
-      return seen.fresh() || exchanges.isUnreachable();
-    }
-    return !(seen.server() instanceof Server.Primary)
-        && !seen.isUnavailable(Server.Cause.REFUSING)
-        && !seen.isUnavailable(Server.Cause.SILENT);
+    return seen.server() instanceof Server.Standby
+        ? seen.fresh() || exchanges.isUnreachable()
+        : !seen.mayBeServing();
   }
 
   /** Returns when the next {@link AgentInput.Tick} is due. It may change with each step. */
@@ -223,15 +222,11 @@ public final class Agent {
             ? each
             : null;
     long replayed = standby == null ? 0 : standby.replayed();
-    boolean answers =
-        seen.server() instanceof Server.Primary
-            || seen.isUnavailable(Server.Cause.REFUSING)
-            || seen.isUnavailable(Server.Cause.SILENT);
     // An agent that has restarted without the store can't announce the primary that it inherited.
     boolean serves =
         health.isServing(seen) || (!seen.fresh() && lock.held() && lock.armed() && seen.writable());
     return new RoleStatus(
-        serves && answers && !shutdown.isFencing() && !health.hung(seen),
+        serves && seen.mayBeServing() && !shutdown.isFencing() && !health.hung(seen),
         standby != null && standby.hot(),
         standby != null && standby.streaming(),
         standby != null
@@ -259,57 +254,46 @@ public final class Agent {
   }
 
   private void accept(AgentInput input) {
-    if (input instanceof AgentInput.Exchanged reply) {
-      exchanged(reply);
-    } else if (input instanceof AgentInput.LeaseEnded) {
-      out.warn("the lease has ended");
-      exchangeFailed("");
-      lock.abandon();
-      exchanges.storeChanged();
-    } else if (input instanceof AgentInput.StoreFailed failed) {
-      exchangeFailed(failed.problem());
-    } else if (input instanceof AgentInput.StoreChanged) {
-      exchanges.storeChanged();
-    } else if (input instanceof AgentInput.Polled polled) {
-      polled(polled.report());
-    } else if (input instanceof AgentInput.ServerChanged) {
-      polls.serverChanged();
-    } else if (input instanceof AgentInput.DiskProbed probed) {
-      disk.probed(seen, probed);
-    } else if (input instanceof AgentInput.Witnessed view) {
-      witnesses.answered(seen, view);
-    } else if (input instanceof AgentInput.JobAdvanced advanced) {
-      jobs.advanced(advanced.progress());
-    } else if (input instanceof AgentInput.JobEnded ended) {
-      polls.invalidateReport();
-      jobs.ended(seen, ended.result());
-    } else if (input instanceof AgentInput.Drained drained) {
-      shutdown.noteDrained(drained);
-    } else if (input instanceof AgentInput.PoolersAnswered answer) {
-      poolers.answered(seen, answer);
-    } else if (input instanceof AgentInput.SiteReplied replied) {
-      sites.replied(replied.reply());
-    } else if (input instanceof AgentInput.SiteCalled called) {
-      sites.remote.called(called.servers());
-    } else if (input instanceof AgentInput.SitePublished published) {
-      sites.published(published);
-    } else if (input instanceof AgentInput.Reloaded reloaded) {
-      configured = reloaded.policy();
-      seen = seen.withPolicy(configured.in(seen.cluster()));
-      out.info(reloaded.answer().message());
-      requests.reloaded(reloaded.answer());
-      repair.retryNow();
-    } else if (input instanceof AgentInput.Reconfigured reconfigured) {
-      configured = reconfigured.policy();
-      roster.reconfigured(reconfigured.shared());
-      // The next report says that the settings are applied.
-      polls.serverChanged();
-    } else if (input instanceof AgentInput.ReloadRequested) {
-      out.command(new Command.Reload());
-    } else if (input instanceof AgentInput.StopRequested) {
-      roles.requestStop();
-    } else if (!(input instanceof AgentInput.Tick)) {
-      throw new IllegalStateException("unexpected " + input);
+    switch (input) {
+      case AgentInput.Tick _ -> {}
+      case AgentInput.Exchanged reply -> exchanged(reply);
+      case AgentInput.LeaseEnded _ -> {
+        out.warn("the lease has ended");
+        exchangeFailed("");
+        lock.abandon();
+        exchanges.storeChanged();
+      }
+      case AgentInput.StoreFailed(String problem) -> exchangeFailed(problem);
+      case AgentInput.StoreChanged _ -> exchanges.storeChanged();
+      case AgentInput.Polled(Report report) -> polled(report);
+      case AgentInput.ServerChanged _ -> polls.serverChanged();
+      case AgentInput.DiskProbed probed -> disk.probed(seen, probed);
+      case AgentInput.Witnessed view -> witnesses.answered(seen, view);
+      case AgentInput.JobAdvanced advanced -> jobs.advanced(advanced.progress());
+      case AgentInput.JobEnded ended -> {
+        polls.invalidateReport();
+        jobs.ended(seen, ended.result());
+      }
+      case AgentInput.Drained drained -> shutdown.noteDrained(drained);
+      case AgentInput.PoolersAnswered answer -> poolers.answered(seen, answer);
+      case AgentInput.SiteReplied replied -> sites.replied(replied.reply());
+      case AgentInput.SiteCalled called -> sites.remote.called(called.servers());
+      case AgentInput.SitePublished published -> sites.published(published);
+      case AgentInput.Reloaded(Policy policy, Answer answer) -> {
+        configured = policy;
+        seen = seen.withPolicy(configured.in(seen.cluster()));
+        out.info(answer.message());
+        requests.reloaded(answer);
+        repair.retryNow();
+      }
+      case AgentInput.Reconfigured(Policy policy, SharedSettings shared) -> {
+        configured = policy;
+        roster.reconfigured(shared);
+        // The next report says that the settings are applied.
+        polls.serverChanged();
+      }
+      case AgentInput.ReloadRequested _ -> out.command(new Command.Reload());
+      case AgentInput.StopRequested _ -> roles.requestStop();
     }
   }
 

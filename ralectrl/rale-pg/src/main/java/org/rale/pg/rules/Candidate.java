@@ -78,42 +78,41 @@ final class Candidate implements AgentRole {
       out.report(
           ProblemCode.WAITING_FOR_OTHER_SERVER,
           "the lock is reserved for " + seen.cluster().handoverTarget());
-    } else if (seen.server() instanceof Server.Empty) {
-      bootstrap(seen);
-    } else if (seen.server() instanceof Server.Foreign foreign) {
-      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
-    } else if (seen.isOtherSystem()) {
-      out.report(
-          ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen), otherSystemHint(seen));
-    } else if (seen.report().consent() instanceof Consent.Used) {
-      out.report(
-          ProblemCode.NO_CLONE_SOURCE,
-          "the data of this server are partly overwritten",
-          seen.cluster().lastHolder().equals(seen.node()) && mayRestore(seen)
-              ? "start another server, or run rale-pg restore --to latest --in-place"
-              : LostData.hint(seen.cluster(), seen.node()));
-    } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
-      out.report(
-          ProblemCode.NO_CLONE_SOURCE,
-          "pg_rewind was interrupted, so this server must be cloned",
-          LostData.hint(seen.cluster(), seen.node()));
-    } else if (seen.server() instanceof Server.Stopped) {
-      if (CloneRequest.keepsStopped(seen)) {
-        out.report(
-            ProblemCode.NO_CLONE_SOURCE,
-            "this server stays stopped for rale-pg reinit, but there is no primary to clone",
-            "start another server or, to use the old data again, remove the file DATA.reinit beside"
-                + " the data directory");
-      } else {
-        startOrResume(seen);
-      }
-    } else if (seen.server() instanceof Server.Standby standby) {
-      compete(seen, standby);
-    } else if (seen.server() instanceof Server.Running
-        || seen.server() instanceof Server.Undecided) {
-      recovery.awaitSession(seen, contest.vacantSince());
     } else {
-      throw new IllegalStateException("unexpected " + seen.server());
+      prepareServer(seen);
+    }
+  }
+
+  private void prepareServer(Observation seen) {
+    switch (seen.server()) {
+      case Server.Empty _ -> bootstrap(seen);
+      case Server.Foreign(String problem) ->
+          out.report(ProblemCode.INVALID_DATA_DIRECTORY, problem);
+      case Server _ when seen.isOtherSystem() ->
+          out.report(
+              ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen), otherSystemHint(seen));
+      case Server _ when seen.report().consent() instanceof Consent.Used ->
+          out.report(
+              ProblemCode.NO_CLONE_SOURCE,
+              "the data of this server are partly overwritten",
+              seen.cluster().lastHolder().equals(seen.node()) && mayRestore(seen)
+                  ? "start another server, or run rale-pg restore --to latest --in-place"
+                  : LostData.hint(seen.cluster(), seen.node()));
+      case Server _ when seen.data().role() == Data.Role.HALF_REWOUND ->
+          out.report(
+              ProblemCode.NO_CLONE_SOURCE,
+              "pg_rewind was interrupted, so this server must be cloned",
+              LostData.hint(seen.cluster(), seen.node()));
+      case Server.Stopped _ when CloneRequest.keepsStopped(seen) ->
+          out.report(
+              ProblemCode.NO_CLONE_SOURCE,
+              "this server stays stopped for rale-pg reinit, but there is no primary to clone",
+              "start another server or, to use the old data again, remove the file DATA.reinit"
+                  + " beside the data directory");
+      case Server.Stopped _ -> startOrResume(seen);
+      case Server.Standby standby -> compete(seen, standby);
+      case Server.Primary _, Server.Unavailable _, Server.Undecided _ ->
+          recovery.awaitSession(seen, contest.vacantSince());
     }
   }
 

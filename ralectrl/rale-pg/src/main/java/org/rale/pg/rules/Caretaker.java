@@ -41,16 +41,8 @@ public final class Caretaker {
   /** Like {@link Agent#step}, but the only inputs are ticks and the results of exchanges. */
   public List<Action> step(AgentInput input, long now, long epochMs) {
     seen = seen.at(now, epochMs);
-    if (input instanceof AgentInput.Exchanged reply) {
-      seen = seen.withCluster(reply.cluster()).withPolicy(configured.in(reply.cluster()));
-      exchanges.succeeded(seen, reply);
-    } else if (input instanceof AgentInput.StoreFailed failed) {
-      seen = seen.withStaleCluster();
-      exchanges.failed(failed.problem());
-    } else if (input instanceof AgentInput.LeaseEnded) {
-      seen = seen.withStaleCluster();
-      exchanges.failed("");
-      lock.abandon();
+    if (input instanceof AgentInput.ExchangeResult result) {
+      accept(result);
     }
     if (now >= lock.validUntil()) {
       lock.expire(shortLease.active());
@@ -69,6 +61,24 @@ public final class Caretaker {
       exchanges.sendIfDue(seen);
     }
     return out.takeActions();
+  }
+
+  private void accept(AgentInput.ExchangeResult result) {
+    switch (result) {
+      case AgentInput.Exchanged reply -> {
+        seen = seen.withCluster(reply.cluster()).withPolicy(configured.in(reply.cluster()));
+        exchanges.succeeded(seen, reply);
+      }
+      case AgentInput.StoreFailed(String problem) -> {
+        seen = seen.withStaleCluster();
+        exchanges.failed(problem);
+      }
+      case AgentInput.LeaseEnded _ -> {
+        seen = seen.withStaleCluster();
+        exchanges.failed("");
+        lock.abandon();
+      }
+    }
   }
 
   /** Returns when the next {@link AgentInput.Tick} is due. */

@@ -101,7 +101,10 @@ final class Follower implements AgentRole {
 
   @Override
   public boolean isFollowing() {
-    return phase.get() instanceof Streaming || phase.get() instanceof Delayed;
+    return switch (phase.get()) {
+      case Streaming _, Delayed _ -> true;
+      case Connecting _, Confirming _ -> false;
+    };
   }
 
   /** Notes that the server has no source at the moment. */
@@ -162,29 +165,26 @@ final class Follower implements AgentRole {
   /** Takes the next step towards streaming from the source. */
   void follow(Observation seen, Upstream source) {
     repair.request.obstacle().ifPresent(out::report);
-    Server server = seen.server();
     if (repair.step(seen, source)) {
       healthyAt = seen.now();
       return;
     }
     Optional<RejoinDecision> clone =
         RejoinDecision.withoutInspection(seen, repair.request.isPending());
-    if (server instanceof Server.Foreign foreign) {
-      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
-    } else if (clone.isPresent()) {
-      repair.replace(seen, source, clone.get());
-    } else if (seen.isOtherSystem()) {
-      out.report(
-          ProblemCode.SYSTEM_ID_MISMATCH,
-          Eligibility.otherSystem(seen),
-          "correct data_directory or, if the primary was upgraded, run rale-pg reinit here, which"
-              + " keeps the old data");
-    } else if (server instanceof Server.Running running) {
-      stream(seen, running, source);
-    } else if (server instanceof Server.Stopped stopped) {
-      start(seen, stopped, source);
-    } else if (!(server instanceof Server.Undecided)) {
-      throw new IllegalStateException("unexpected " + server);
+    switch (seen.server()) {
+      case Server.Foreign(String problem) ->
+          out.report(ProblemCode.INVALID_DATA_DIRECTORY, problem);
+      case Server _ when clone.isPresent() -> repair.replace(seen, source, clone.get());
+      case Server _ when seen.isOtherSystem() ->
+          out.report(
+              ProblemCode.SYSTEM_ID_MISMATCH,
+              Eligibility.otherSystem(seen),
+              "correct data_directory or, if the primary was upgraded, run rale-pg reinit here,"
+                  + " which keeps the old data");
+      case Server.Running running -> stream(seen, running, source);
+      case Server.Stopped stopped -> start(seen, stopped, source);
+      case Server.Undecided _ -> {}
+      case Server.Empty _ -> throw new IllegalStateException("an empty directory needs a clone");
     }
   }
 
@@ -290,22 +290,26 @@ final class Follower implements AgentRole {
   }
 
   private void confirmStream(Observation seen) {
-    if (phase.get() instanceof Connecting || phase.get() instanceof Delayed) {
-      phase.enter(new Confirming(seen.reportedAt()));
-    }
-    if (!(phase.get() instanceof Confirming confirming)) {
-      healthyAt = seen.now();
-      if (seen.data().role() != Data.Role.STANDBY && seen.since(confirmedAt) >= CONFIRM_AGAIN_MS) {
+    switch (phase.get()) {
+      case Connecting _, Delayed _ -> {
+        phase.enter(new Confirming(seen.reportedAt()));
+        out.pollSoon();
+      }
+      case Confirming(long since) when seen.reportedAt() - since < STEADY_MS -> out.pollSoon();
+      case Confirming _ -> {
+        phase.enter(new Streaming());
+        out.problemResolved();
+        health.resetFailures();
+        repair.succeeded();
         confirm(seen);
       }
-    } else if (seen.reportedAt() - confirming.streamingSince() < STEADY_MS) {
-      out.pollSoon();
-    } else {
-      phase.enter(new Streaming());
-      out.problemResolved();
-      health.resetFailures();
-      repair.succeeded();
-      confirm(seen);
+      case Streaming _ -> {
+        healthyAt = seen.now();
+        if (seen.data().role() != Data.Role.STANDBY
+            && seen.since(confirmedAt) >= CONFIRM_AGAIN_MS) {
+          confirm(seen);
+        }
+      }
     }
   }
 

@@ -144,10 +144,8 @@ final class FollowingSite implements AgentRole {
   }
 
   private boolean mayHaveLocalSource(Observation seen) {
-    if (jobs.current() instanceof Job.Clone clone) {
-      return !sites.other().has(clone.source());
-    } else if (jobs.current() instanceof Job.Rewind rewind) {
-      return !sites.other().has(rewind.source());
+    if (jobs.current() instanceof Job.OfRepair job) {
+      return !sites.other().has(job.source());
     } else if (seen.server() instanceof Server.Standby standby) {
       Address source = standby.vitals().source();
       return source == null
@@ -301,13 +299,15 @@ final class FollowingSite implements AgentRole {
   }
 
   private void startAlone(Observation seen) {
-    if (seen.server() instanceof Server.Foreign foreign) {
-      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
-    } else if (seen.server() instanceof Server.Stopped
-        && !seen.paused()
-        && seen.data().role() != Data.Role.HALF_REWOUND
-        && !CloneRequest.keepsStopped(seen)) {
-      recovery.start(seen, null);
+    switch (seen.server()) {
+      case Server.Foreign(String problem) ->
+          out.report(ProblemCode.INVALID_DATA_DIRECTORY, problem);
+      case Server.Stopped _
+          when !seen.paused()
+              && seen.data().role() != Data.Role.HALF_REWOUND
+              && !CloneRequest.keepsStopped(seen) ->
+          recovery.start(seen, null);
+      case Server.Stopped _, Server.Empty _, Server.Undecided _, Server.Running _ -> {}
     }
   }
 

@@ -173,14 +173,13 @@ final class Leader implements AgentRole {
   public void observe(Observation seen) {
     switchover.observe(seen);
     Phase current = phase.get();
-    boolean ended;
-    if (current instanceof SwitchingOver) {
-      ended = !switchover.hasStoppedServer();
-    } else if (current instanceof Primary) {
-      ended = !seen.running() || seen.server() instanceof Server.Standby;
-    } else {
-      ended = reservedTimeline() != 0 && !seen.running();
-    }
+    boolean ended =
+        switch (current) {
+          case Reserved _, Promoting _ -> !seen.running();
+          case Primary _ -> !seen.running() || seen.server() instanceof Server.Standby;
+          case SwitchingOver _ -> !switchover.hasStoppedServer();
+          case Starting _, Releasing _ -> false;
+        };
     if (ended) {
       phase.enter(new Starting());
     } else if (current instanceof Releasing releasing) {
@@ -254,35 +253,36 @@ final class Leader implements AgentRole {
     if (!lock.held() || jobs.isReplacingData()) {
       return;
     }
-    if (phase.get() instanceof Releasing releasing) {
-      release(seen, releasing);
-    } else if (sites.isReplaced() && !lock.armed()) {
-      release(seen, new Releasing(Sites.REPLACED, /* failed= */ false));
-    } else if (phase.get() instanceof SwitchingOver) {
-      switchover.finish(seen);
-    } else if (ensureDatabase(seen) && ensureHealth(seen)) {
-      lead(seen);
+    switch (phase.get()) {
+      case Releasing releasing -> release(seen, releasing);
+      case Phase _ when sites.isReplaced() && !lock.armed() ->
+          release(seen, new Releasing(Sites.REPLACED, /* failed= */ false));
+      case SwitchingOver _ -> switchover.finish(seen);
+      case Starting _, Reserved _, Promoting _, Primary _ -> {
+        if (ensureDatabase(seen) && ensureHealth(seen)) {
+          lead(seen);
+        }
+      }
     }
   }
 
   /** Returns whether the server has the cluster's database; otherwise acts on that. */
   private boolean ensureDatabase(Observation seen) {
-    if (seen.server() instanceof Server.Empty) {
-      initdb(seen);
-    } else if (seen.server() instanceof Server.Foreign foreign) {
-      release(seen, foreign.problem());
-    } else if (seen.isOtherSystem()) {
-      release(seen, Eligibility.otherSystem(seen));
-    } else if (ResetBar.obstacle(seen).isPresent() && !seen.paused()) {
-      release(seen, "its WAL was reset by pg_resetwal");
-    } else if (!seen.cluster().has(Key.SYSTEM)) {
-      out.write(
-          seen,
-          seen.asHolder()
-              .ifUnchanged(seen.cluster(), Key.SYSTEM)
-              .put(Key.SYSTEM, seen.data().system()));
-    } else {
-      return true;
+    switch (seen.server()) {
+      case Server.Empty _ -> initdb(seen);
+      case Server.Foreign(String problem) -> release(seen, problem);
+      case Server _ when seen.isOtherSystem() -> release(seen, Eligibility.otherSystem(seen));
+      case Server _ when ResetBar.obstacle(seen).isPresent() && !seen.paused() ->
+          release(seen, "its WAL was reset by pg_resetwal");
+      case Server _ when !seen.cluster().has(Key.SYSTEM) ->
+          out.write(
+              seen,
+              seen.asHolder()
+                  .ifUnchanged(seen.cluster(), Key.SYSTEM)
+                  .put(Key.SYSTEM, seen.data().system()));
+      case Server.Running _, Server.Stopped _, Server.Undecided _ -> {
+        return true;
+      }
     }
     return false;
   }
@@ -290,10 +290,6 @@ final class Leader implements AgentRole {
   /** Returns whether the server is fit to be the primary; otherwise acts on that. */
   private boolean ensureHealth(Observation seen) {
     boolean answers = seen.server() instanceof Server.Primary;
-    boolean mayBeServing =
-        answers
-            || seen.isUnavailable(Server.Cause.SILENT)
-            || seen.isUnavailable(Server.Cause.REFUSING);
     if (health.failures() >= ServerHealth.MAX_PRIMARY_FAILURES
         && !seen.paused()
         && !(answers && isAlone(seen))) {
@@ -306,7 +302,7 @@ final class Leader implements AgentRole {
           seen, "it was promoted by hand, to a timeline that another server may have used");
     } else if (hasCrashed(seen)
         && seen.cluster().term() == token
-        && !mayBeServing
+        && !seen.mayBeServing()
         && !seen.paused()
         && !isAlone(seen)) {
       // A standby takes over sooner than crash recovery ends.
@@ -344,10 +340,11 @@ final class Leader implements AgentRole {
 
   /** Returns the timeline that the server is to be promoted to; 0 if there is none. */
   private long reservedTimeline() {
-    if (phase.get() instanceof Reserved reserved) {
-      return reserved.timeline();
-    }
-    return phase.get() instanceof Promoting promoting ? promoting.timeline() : 0;
+    return switch (phase.get()) {
+      case Reserved(long timeline) -> timeline;
+      case Promoting(long timeline) -> timeline;
+      case Starting _, Primary _, SwitchingOver _, Releasing _ -> 0;
+    };
   }
 
   /**

@@ -192,8 +192,9 @@ final class Leaving implements AgentRole {
     if (awaitsArchive(seen)) {
       return true;
     }
-    if (phase.get() instanceof Beginning || phase.get() instanceof Archiving) {
-      phase.enter(new Checkpointing(seen.now()));
+    switch (phase.get()) {
+      case Beginning _, Archiving _ -> phase.enter(new Checkpointing(seen.now()));
+      case Checkpointing _, Pausing _, Stopping _, AwaitingStandby _, Exiting _ -> {}
     }
     if (phase.get() instanceof Checkpointing checkpointing) {
       if (seen.since(checkpointing.since()) >= CHECKPOINT_MS) {
@@ -219,10 +220,11 @@ final class Leaving implements AgentRole {
         || !SwitchoverChecks.mustArchiveFirst(seen, primary, choose(seen, primary))) {
       return false;
     }
-    if (phase.get() instanceof Beginning) {
-      phase.enter(new Archiving(seen.now(), primary.unarchived(), seen.now()));
-    } else if (phase.get() instanceof Archiving last && primary.unarchived() < last.least()) {
-      phase.enter(new Archiving(last.since(), primary.unarchived(), seen.now()));
+    switch (phase.get()) {
+      case Beginning _ -> phase.enter(new Archiving(seen.now(), primary.unarchived(), seen.now()));
+      case Archiving last when primary.unarchived() < last.least() ->
+          phase.enter(new Archiving(last.since(), primary.unarchived(), seen.now()));
+      case Archiving _, Checkpointing _, Pausing _, Stopping _, AwaitingStandby _, Exiting _ -> {}
     }
     if (!(phase.get() instanceof Archiving archiving)) {
       return false;

@@ -323,12 +323,12 @@ final class Publisher {
         switch (replay) {
           case NEEDS_RESTART -> AgentReport.Pause.SETTING;
           case PAUSED -> AgentReport.Pause.REQUESTED;
-          default -> AgentReport.Pause.NONE;
+          case BUSY, DELAYED, IDLE, BLOCKED, RESTORING -> AgentReport.Pause.NONE;
         };
     List<Problem> warnings = new ArrayList<>(receivers.warnings(seen));
     if (standby != null && !standby.hot()) {
       // The list may be cut, and the primary decides by this one.
-      warnings.add(0, WARM);
+      warnings.addFirst(WARM);
     }
     warnings.addAll(seen.report().notes().warnings());
     if (jobs.current() instanceof Job.Clone clone && clone.method() != Job.Clone.Method.BESIDE) {
@@ -379,34 +379,35 @@ final class Publisher {
   }
 
   AgentReport.State state(Observation seen) {
-    Server server = seen.server();
     if (CuttingOver.occupiesData(seen, jobs)) {
       return AgentReport.State.DEAD;
-    } else if (jobs.isReplacingData()) {
-      return jobs.current() instanceof Job.Initdb
-          ? AgentReport.State.INITDB
-          : jobs.current() instanceof Job.Clone
-              ? AgentReport.State.CLONE
-              : AgentReport.State.REWIND;
-    } else if (server instanceof Server.Empty) {
-      return AgentReport.State.EMPTY;
-    } else if (server instanceof Server.Foreign) {
-      return AgentReport.State.FOREIGN;
-    } else if (server instanceof Server.Stopped) {
-      return AgentReport.State.DEAD;
-    } else if (server instanceof Server.Standby) {
-      return AgentReport.State.REPLICA;
-    } else if (health.hung(seen)) {
-      return AgentReport.State.HUNG;
-    } else if (!health.isServing(seen)) {
-      return AgentReport.State.STARTING;
-    } else if (server instanceof Server.Primary primary) {
-      // The other agents read the history once, when they see the state change.
-      return primary.rewindTimeline() == seen.position().timeline() && history.isRecorded()
-          ? AgentReport.State.PRIMARY
-          : AgentReport.State.PROMOTED;
     }
-    return AgentReport.State.BUSY;
+    return switch (jobs.current()) {
+      case Job.Initdb _ -> AgentReport.State.INITDB;
+      case Job.Clone _ -> AgentReport.State.CLONE;
+      case Job.Recover _, Job.Rewind _ -> AgentReport.State.REWIND;
+      case Job.OfCutover _ -> AgentReport.State.DEAD;
+      case Job.Checkpoint _, Job.TrialStart _, Job.Inspect _, Job.SupplyWal _, Job.CheckClone _ ->
+          stateOfServer(seen);
+      case null -> stateOfServer(seen);
+    };
+  }
+
+  private AgentReport.State stateOfServer(Observation seen) {
+    return switch (seen.server()) {
+      case Server.Empty _ -> AgentReport.State.EMPTY;
+      case Server.Foreign _ -> AgentReport.State.FOREIGN;
+      case Server.Stopped _, Server.Undecided _ -> AgentReport.State.DEAD;
+      case Server.Standby _ -> AgentReport.State.REPLICA;
+      case Server.Running _ when health.hung(seen) -> AgentReport.State.HUNG;
+      case Server.Running _ when !health.isServing(seen) -> AgentReport.State.STARTING;
+      // The other agents read the history once, when they see the state change.
+      case Server.Primary primary ->
+          primary.rewindTimeline() == seen.position().timeline() && history.isRecorded()
+              ? AgentReport.State.PRIMARY
+              : AgentReport.State.PROMOTED;
+      case Server.Unavailable _ -> AgentReport.State.BUSY;
+    };
   }
 
   /**

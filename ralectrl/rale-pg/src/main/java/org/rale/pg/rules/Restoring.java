@@ -212,37 +212,37 @@ final class Restoring implements AgentRole {
   }
 
   private void prepareServer(Observation seen) {
-    Server server = seen.server();
     if (seen.paused()) {
       out.report(
           ProblemCode.BLOCKED_BY_MAINTENANCE,
           OUTDATED + "and no server is promoted during maintenance",
           "run rale-pg resume");
-    } else if (server instanceof Server.Foreign foreign) {
-      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
-    } else if (seen.isOtherSystem()) {
-      out.report(
-          ProblemCode.SYSTEM_ID_MISMATCH,
-          Eligibility.otherSystem(seen),
-          "if raled's backup predates a pg_upgrade, run rale-pg adopt here");
-    } else if (server instanceof Server.Empty || seen.data().role() == Data.Role.HALF_REWOUND) {
-      out.report(
-          ProblemCode.NO_CLONE_SOURCE,
-          OUTDATED + "and this server has no usable data",
-          LostData.hint(seen.cluster(), seen.node()));
-    } else if (seen.data().role() == Data.Role.RESET && isChosen(seen)) {
-      force(seen);
-    } else if (recovery.holdsAfterReset(seen)) {
       return;
-    } else if (server instanceof Server.Stopped) {
-      recovery.start(seen, null);
-    } else if (server instanceof Server.Standby standby) {
-      compete(seen, standby);
-    } else if (server instanceof Server.Running || server instanceof Server.Undecided) {
-      recovery.awaitSession(seen, contest.vacantSince());
-    } else {
-      throw new IllegalStateException("unexpected " + server);
     }
+    switch (seen.server()) {
+      case Server.Foreign(String problem) ->
+          out.report(ProblemCode.INVALID_DATA_DIRECTORY, problem);
+      case Server _ when seen.isOtherSystem() ->
+          out.report(
+              ProblemCode.SYSTEM_ID_MISMATCH,
+              Eligibility.otherSystem(seen),
+              "if raled's backup predates a pg_upgrade, run rale-pg adopt here");
+      case Server.Empty _ -> reportNoData(seen);
+      case Server _ when seen.data().role() == Data.Role.HALF_REWOUND -> reportNoData(seen);
+      case Server _ when seen.data().role() == Data.Role.RESET && isChosen(seen) -> force(seen);
+      case Server _ when recovery.holdsAfterReset(seen) -> {}
+      case Server.Stopped _ -> recovery.start(seen, null);
+      case Server.Standby standby -> compete(seen, standby);
+      case Server.Primary _, Server.Unavailable _, Server.Undecided _ ->
+          recovery.awaitSession(seen, contest.vacantSince());
+    }
+  }
+
+  private void reportNoData(Observation seen) {
+    out.report(
+        ProblemCode.NO_CLONE_SOURCE,
+        OUTDATED + "and this server has no usable data",
+        LostData.hint(seen.cluster(), seen.node()));
   }
 
   private void compete(Observation seen, Server.Standby standby) {

@@ -408,12 +408,12 @@ final class Roles {
 
   /** Returns the value for {@link AgentReport#revoked}. */
   private long revoked(Observation seen) {
-    if (role.get() instanceof FollowingSite following) {
-      return following.election().revoked();
-    }
-    if (!seen.cluster().isRestored()) {
-      return failover.revoked();
-    }
-    return role.get() instanceof Restoring restoring ? restoring.revoked(seen) : 0;
+    boolean restored = seen.cluster().isRestored();
+    return switch (role.get()) {
+      case FollowingSite following -> following.election().revoked();
+      case Restoring restoring -> restored ? restoring.revoked(seen) : failover.revoked();
+      case Joining _, Candidate _, Follower _, Leader _, CuttingOver _, Leaving _ ->
+          restored ? 0 : failover.revoked();
+    };
   }
 }

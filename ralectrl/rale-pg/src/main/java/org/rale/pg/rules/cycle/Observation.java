@@ -106,8 +106,23 @@ public record Observation(
   }
 
   public boolean writable() {
+    return switch (server()) {
+      case Server.Primary _ -> true;
+      case Server.Unavailable server -> server.writable();
+      case Server.Empty _,
+          Server.Foreign _,
+          Server.Undecided _,
+          Server.Stopped _,
+          Server.Standby _ ->
+          false;
+    };
+  }
+
+  /** Returns whether PostgreSQL answers as a primary, or may be one that fails only the agent. */
+  public boolean mayBeServing() {
     return server() instanceof Server.Primary
-        || (server() instanceof Server.Unavailable server && server.writable());
+        || isUnavailable(Server.Cause.REFUSING)
+        || isUnavailable(Server.Cause.SILENT);
   }
 
   public boolean isUnavailable(Server.Cause cause) {

@@ -137,13 +137,20 @@ public final class ListenHealth {
   }
 
   private static boolean isDispensable(Observation seen) {
-    if (seen.server() instanceof Server.Standby standby) {
+    return switch (seen.server()) {
       // Without a stream, it may be about to be promoted. A restart would end a pause of replay.
-      return (standby.streaming() || standby.delayed())
-          && standby.replay() != Server.Replay.PAUSED
-          && !isNeededByStrictMode(seen);
-    }
-    return seen.server() instanceof Server.Primary && listening(seen).loopbackOnly();
+      case Server.Standby standby ->
+          (standby.streaming() || standby.delayed())
+              && standby.replay() != Server.Replay.PAUSED
+              && !isNeededByStrictMode(seen);
+      case Server.Primary _ -> listening(seen).loopbackOnly();
+      case Server.Unavailable _,
+          Server.Stopped _,
+          Server.Empty _,
+          Server.Foreign _,
+          Server.Undecided _ ->
+          false;
+    };
   }
 
   private static boolean isNeededByStrictMode(Observation seen) {

@@ -133,11 +133,12 @@ public final class Poolers {
     if (phase.get() instanceof Paused && !awaitsPrimary) {
       resume(revision, "rale-pg is stopping, and no server is about to take over");
     }
-    if (phase.get() instanceof Resuming resuming) {
-      return resuming.retryAt() != Long.MAX_VALUE;
-    }
-    return isIdle()
-        && !(isRecordObsolete(seen) && seen.cluster().poolersPausedBy().equals(seen.node()));
+    return switch (phase.get()) {
+      case Idle _ ->
+          !(isRecordObsolete(seen) && seen.cluster().poolersPausedBy().equals(seen.node()));
+      case Pausing _, Paused _ -> false;
+      case Resuming(_, long retryAt) -> retryAt != Long.MAX_VALUE;
+    };
   }
 
   private boolean isRecordObsolete(Observation seen) {
@@ -192,16 +193,16 @@ public final class Poolers {
     }
     long restored = cluster.get(Key.RESTORED).revision();
     boolean recordMayBeLost = restored != 0 && restored != restoredSeen;
-    boolean canResume = isIdle() && !seen.policy().poolers().isEmpty();
-    if (canResume && recordMayBeLost) {
-      restoredSeen = restored;
-      resume(revision, "raled was restored, and may have forgotten a pause");
-    } else if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
-      retry(seen, resuming);
-    } else if (phase.get() instanceof Paused paused) {
-      resumeIfDue(seen, paused.since(), !wanted, BALANCER_MS);
-    } else if (canResume && revision != 0 && !out.hasWrite()) {
-      endRecordedPause(seen, serving);
+    switch (phase.get()) {
+      case Idle _ when seen.policy().poolers().isEmpty() -> {}
+      case Idle _ when recordMayBeLost -> {
+        restoredSeen = restored;
+        resume(revision, "raled was restored, and may have forgotten a pause");
+      }
+      case Idle _ when revision != 0 && !out.hasWrite() -> endRecordedPause(seen, serving);
+      case Paused(long since) -> resumeIfDue(seen, since, !wanted, BALANCER_MS);
+      case Resuming resuming when seen.now() >= resuming.retryAt() -> retry(seen, resuming);
+      case Idle _, Pausing _, Resuming _ -> {}
     }
   }
 

@@ -230,13 +230,15 @@ public final class Shutdown {
 
   /** Continues to stop PostgreSQL, and returns false if that is not under way. */
   public boolean step(Observation seen) {
-    if (phase.get() instanceof Stopping stopping) {
-      if (seen.isUnavailable(Server.Cause.ARCHIVING)) {
-        archivingUntilMs = seen.since(stopping.since());
+    switch (phase.get()) {
+      case Idle _ -> {}
+      case Stopping stopping -> {
+        if (seen.isUnavailable(Server.Cause.ARCHIVING)) {
+          archivingUntilMs = seen.since(stopping.since());
+        }
+        await(seen, stopping);
       }
-      await(seen, stopping);
-    } else if (isFencing()) {
-      fence(seen, "it is still running");
+      case Fencing _ -> fence(seen, "it is still running");
     }
     return isUnderWay();
   }
@@ -258,7 +260,15 @@ public final class Shutdown {
 
   private void await(Observation seen, Stopping stopping) {
     boolean answers =
-        seen.server() instanceof Server.Primary || seen.server() instanceof Server.Standby;
+        switch (seen.server()) {
+          case Server.Primary _, Server.Standby _ -> true;
+          case Server.Unavailable _,
+              Server.Stopped _,
+              Server.Empty _,
+              Server.Foreign _,
+              Server.Undecided _ ->
+              false;
+        };
     if (health.stalledMs(seen, stopping.since()) >= STALL_MS) {
       fence(seen, "its shutdown has made no progress for " + STALL_MS / 1000 + " s");
     } else if (seen.since(stopping.since()) >= stopping.archive().limitMs

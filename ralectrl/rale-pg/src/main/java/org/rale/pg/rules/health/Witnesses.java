@@ -96,14 +96,13 @@ public final class Witnesses {
   }
 
   private void askIfDue(Observation seen) {
-    long pauseMs = ASK_AGAIN_MS;
-    if (phase.get() instanceof Idle) {
-      pauseMs = suspectedAt > answeredAt ? CONFIRM_AFTER_MS : PATROL_MS;
-    } else if (phase.get() instanceof Asking) {
-      pauseMs = 0;
-    } else if (phase.get() instanceof Unreachable && !blamePrimary(seen)) {
-      pauseMs = CONFIRM_AFTER_MS;
-    }
+    long pauseMs =
+        switch (phase.get()) {
+          case Idle _ -> suspectedAt > answeredAt ? CONFIRM_AFTER_MS : PATROL_MS;
+          case Asking _ -> 0;
+          case Cleared _ -> ASK_AGAIN_MS;
+          case Unreachable _ -> blamePrimary(seen) ? ASK_AGAIN_MS : CONFIRM_AFTER_MS;
+        };
     if (!pending && seen.since(answeredAt) >= pauseMs) {
       pending = true;
       askedAt = seen.now();
@@ -139,7 +138,10 @@ public final class Witnesses {
 
   /** Returns whether the verdict is pending, or against the primary. */
   public boolean mayBlamePrimary() {
-    return phase.get() instanceof Asking || phase.get() instanceof Unreachable;
+    return switch (phase.get()) {
+      case Asking _, Unreachable _ -> true;
+      case Idle _, Cleared _ -> false;
+    };
   }
 
   /**

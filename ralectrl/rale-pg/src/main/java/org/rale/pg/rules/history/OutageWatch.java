@@ -157,9 +157,7 @@ final class OutageWatch {
           ? new ChangeCause(ChangeCause.Code.RESTART, "restart on request")
           : new ChangeCause(ChangeCause.Code.PRIMARY_RESTARTED, shutdown.reason());
     }
-    if (!seen.writable()
-        || !(answers || seen.isUnavailable(Server.Cause.SILENT))
-        || crashesOf(seen) > crashes) {
+    if (!seen.writable() || !seen.mayBeServing() || crashesOf(seen) > crashes) {
       return new ChangeCause(
           ChangeCause.Code.PRIMARY_RESTARTED,
           seen.isUnavailable(Server.Cause.STOPPING)

@@ -14,6 +14,9 @@ public sealed interface AgentInput {
   /** The time of {@code Agent.wakeAt} has come. */
   record Tick() implements AgentInput {}
 
+  /** How an {@link Action.Exchange} has ended. */
+  sealed interface ExchangeResult extends AgentInput {}
+
   /**
    * The cluster was read, after any grant or renewal of the lease.
    *
@@ -23,17 +26,17 @@ public sealed interface AgentInput {
    *     if there was none, or if only its conditions did not hold
    */
   record Exchanged(long lease, long ttlMs, ClusterState cluster, boolean written, String writeError)
-      implements AgentInput {}
+      implements ExchangeResult {}
 
   /** The lease could not be renewed because it has ended. */
-  record LeaseEnded() implements AgentInput {}
+  record LeaseEnded() implements ExchangeResult {}
 
   /**
    * The exchange failed. Its update may have been applied, or may be applied later.
    *
    * @param problem what is wrong, and what to do
    */
-  record StoreFailed(String problem) implements AgentInput {}
+  record StoreFailed(String problem) implements ExchangeResult {}
 
   /** A key of the cluster may have changed. This only saves time: each renewal reads them, too. */
   record StoreChanged() implements AgentInput {}

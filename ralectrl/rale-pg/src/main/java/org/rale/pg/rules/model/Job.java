@@ -6,13 +6,12 @@ import org.rale.agentkeys.Position;
 
 /** An operation that may take long. At most one runs at a time. */
 public sealed interface Job {
-  /** Returns whether it works on the data directory, whose server must be stopped. */
+  /** Returns whether the job works on the data directory, whose server must be stopped. */
   default boolean changesData() {
-    return this instanceof Initdb
-        || this instanceof Recover
-        || this instanceof Rewind
-        || this instanceof Clone
-        || this instanceof OfCutover;
+    return switch (this) {
+      case Initdb _, Recover _, OfRepair _, OfCutover _ -> true;
+      case Checkpoint _, TrialStart _, Inspect _, SupplyWal _, CheckClone _ -> false;
+    };
   }
 
   /** Creates the first database. */
@@ -44,11 +43,24 @@ public sealed interface Job {
   /** Runs the crash recovery with which a {@link Rewind} begins, and which needs no primary. */
   record Recover(Position fork) implements Job {}
 
+  /** A job that makes the data of the stopped server fit to follow a primary. */
+  sealed interface OfRepair extends Job {
+    Address source();
+
+    /** Returns whether the old data are unusable once the job has begun. */
+    boolean overwrites();
+  }
+
   /**
    * Runs pg_rewind on the stopped server. Its WAL beyond the fork is copied aside first if that
    * contains commits.
    */
-  record Rewind(Address source, Position fork) implements Job {}
+  record Rewind(Address source, Position fork) implements OfRepair {
+    @Override
+    public boolean overwrites() {
+      return true;
+    }
+  }
 
   /**
    * Replaces the data of the stopped server by a copy of the primary's.
@@ -59,7 +71,7 @@ public sealed interface Job {
    *     none
    */
   record Clone(Address source, @Nullable Position fork, boolean keep, boolean opaque, Method method)
-      implements Job {
+      implements OfRepair {
 
     /** Where the copy finds its room. */
     public enum Method {
@@ -81,6 +93,7 @@ public sealed interface Job {
       this(source, fork, keep, /* opaque= */ false, method);
     }
 
+    @Override
     public boolean overwrites() {
       return method != Method.BESIDE;
     }
@@ -92,7 +105,7 @@ public sealed interface Job {
     }
   }
 
-  /** Is refused if that job would be. It changes nothing, so the server may be running. */
+  /** Checks whether a clone would be refused. Nothing is changed, so the server may be running. */
   record CheckClone(Clone job) implements Job {}
 
   /** A step of {@code CuttingOver}. */

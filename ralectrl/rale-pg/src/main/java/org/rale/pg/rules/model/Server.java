@@ -8,9 +8,13 @@ import org.rale.agentkeys.AgentReport;
 
 /** What the local PostgreSQL is doing. */
 public sealed interface Server {
-  /** Returns whether it has answered the agent's query. */
+  /** Returns whether PostgreSQL has answered the agent's query. */
   default boolean answers() {
-    return this instanceof Primary || (this instanceof Standby standby && standby.hot());
+    return switch (this) {
+      case Primary _ -> true;
+      case Standby standby -> standby.hot();
+      case Empty _, Foreign _, Undecided _, Stopped _, Unavailable _ -> false;
+    };
   }
 
   /** The data directory is missing or empty. */

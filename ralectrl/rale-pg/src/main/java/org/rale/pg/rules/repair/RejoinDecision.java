@@ -146,7 +146,7 @@ public record RejoinDecision(Verdict verdict, Reason reason, Position fork) {
   }
 
   /** Returns the job for any verdict but {@link Verdict#FOLLOW}. */
-  Job job(Address source) {
+  Job.OfRepair job(Address source) {
     boolean diverged = reason == Reason.DIVERGED || reason == Reason.ACKNOWLEDGED_COMMITS;
     boolean opaque =
         reason == Reason.DIFFERENT_WAL

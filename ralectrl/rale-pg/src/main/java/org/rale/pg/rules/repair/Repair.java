@@ -56,7 +56,7 @@ public final class Repair {
 
   sealed interface Phase {
     /** Returns the job that is running, or is to run once PostgreSQL has stopped. */
-    default @Nullable Job job() {
+    default Job.@Nullable OfRepair job() {
       return null;
     }
   }
@@ -68,7 +68,7 @@ public final class Repair {
   record Cloning(Job.Clone job) implements Phase {}
 
   /** The data are whole, and the job waits for its {@link RepairTurn}. */
-  record Queued(Job job) implements Phase {}
+  record Queued(Job.OfRepair job) implements Phase {}
 
   /** What was found out about following one primary on one timeline. */
   private static final class Findings {
@@ -214,7 +214,7 @@ public final class Repair {
     if (source.acceptsWrites()
         && (!address.equals(findings.source) || source.timeline() != findings.timeline)) {
       // A former source may never close its connections, and the job would wait for it forever.
-      if (!address.equals(sourceOf(jobs.current()))) {
+      if (!(jobs.current() instanceof Job.OfRepair running && address.equals(running.source()))) {
         jobs.cancel();
       }
       startOver(address, source.timeline());
@@ -235,7 +235,7 @@ public final class Repair {
       findings.stalledAt = null;
       phase.enter(new Idle(), "the standby streams again");
     }
-    Job job = phase.get().job();
+    Job.OfRepair job = phase.get().job();
     if (jobs.isReplacingData() || job == null) {
       return jobs.isReplacingData();
     }
@@ -266,7 +266,7 @@ public final class Repair {
   }
 
   /** No server is stopped for a clone that would be refused. */
-  private void proceed(Observation seen, Job job) {
+  private void proceed(Observation seen, Job.OfRepair job) {
     RepairTurn.Wait wait = RepairTurn.obstacle(seen, job).orElse(null);
     if (wait != null && wait.cause() != RepairTurn.Cause.UNANNOUNCED && RepairTurn.hasCopy(seen)) {
       phase.enter(new Queued(job));
@@ -293,7 +293,7 @@ public final class Repair {
     }
   }
 
-  private void awaitTurn(Observation seen, Job job, RepairTurn.Wait wait) {
+  private void awaitTurn(Observation seen, Job.OfRepair job, RepairTurn.Wait wait) {
     if (wait.cause() == RepairTurn.Cause.UNANNOUNCED) {
       out.reportQuietly(wait.problem());
       return;
@@ -315,8 +315,11 @@ public final class Repair {
         && !RepairTurn.hasSpareCopy(seen, /* equal= */ true);
   }
 
-  private static Phase planned(Job job) {
-    return job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job);
+  private static Phase planned(Job.OfRepair job) {
+    return switch (job) {
+      case Job.Rewind rewind -> new Rewinding(rewind);
+      case Job.Clone clone -> new Cloning(clone);
+    };
   }
 
   /**
@@ -330,7 +333,7 @@ public final class Repair {
         && seen.cluster().syncAllows(seen.node());
   }
 
-  private void checked(Observation seen, Job job, Job.Result result) {
+  private void checked(Observation seen, Job.OfRepair job, Job.Result result) {
     if (!job.equals(phase.get().job())) {
       return;
     }
@@ -339,13 +342,6 @@ public final class Repair {
     } else {
       ended(seen, job, result);
     }
-  }
-
-  private static @Nullable Address sourceOf(@Nullable Job job) {
-    if (job instanceof Job.Rewind rewind) {
-      return rewind.source();
-    }
-    return job instanceof Job.Clone clone ? clone.source() : null;
   }
 
   private void reportWaiting() {
@@ -489,16 +485,25 @@ public final class Repair {
     plan(decision.explain(request.method()), decision.job(source.address()));
   }
 
-  private void plan(String reason, Job needed) {
-    Job job = needed instanceof Job.Clone clone ? clone.by(request.method()) : needed;
+  private void plan(String reason, Job.OfRepair needed) {
+    Job.OfRepair job = needed instanceof Job.Clone clone ? clone.by(request.method()) : needed;
     findings.checked = false;
     findings.stalledAt = null;
     phase.enterAttempt(planned(job), reason, job.equals(findings.refused));
     findings.notBefore = LONG_AGO;
   }
 
-  private void ended(Observation seen, Job job, Job.Result result) {
-    boolean refused = result instanceof Job.Result.Refused || result instanceof Job.Result.NoRoom;
+  private void ended(Observation seen, Job.OfRepair job, Job.Result result) {
+    boolean refused =
+        switch (result) {
+          case Job.Result.Refused _, Job.Result.NoRoom _ -> true;
+          case Job.Result.Done _,
+              Job.Result.Failed _,
+              Job.Result.NeedsClone _,
+              Job.Result.Converted _,
+              Job.Result.Inspected _ ->
+              false;
+        };
     phase.enterAttempt(
         new Idle(),
         result instanceof Job.Result.Done ? "the job has succeeded" : "the job has failed",
@@ -508,11 +513,12 @@ public final class Repair {
     findings.startedOn = 0;
     findings.reachableSince = LONG_AGO;
     ProblemCode code =
-        job instanceof Job.Rewind
-            ? ProblemCode.REWIND_FAILED
-            : result instanceof Job.Result.NoRoom
-                ? ProblemCode.NO_ROOM_FOR_CLONE
-                : ProblemCode.CLONE_FAILED;
+        switch (job) {
+          case Job.Rewind _ -> ProblemCode.REWIND_FAILED;
+          case Job.Clone _ when result instanceof Job.Result.NoRoom ->
+              ProblemCode.NO_ROOM_FOR_CLONE;
+          case Job.Clone _ -> ProblemCode.CLONE_FAILED;
+        };
     if (refused && job instanceof Job.Clone) {
       request.refused(seen, Problem.of(code, result.problem()));
     }
@@ -521,27 +527,33 @@ public final class Repair {
     if (job instanceof Job.Rewind && !(result instanceof Job.Result.Refused)) {
       attempts.rewinds++;
     }
-    if (result instanceof Job.Result.Done) {
-      attempts.cloned = job instanceof Job.Clone;
-      // pg_rewind leaves a server as it is if it finds nothing to undo.
-      findings.cleared = true;
-      comparison.settle();
-      health.resetFailures();
-      retryNow();
-    } else if (result instanceof Job.Result.NeedsClone) {
-      attempts.rewinds = RejoinDecision.MAX_REWINDS;
-      out.warn("this server is cloned instead of being rewound: " + result.problem());
-    } else if (result instanceof Job.Result.Failed failed) {
-      findings.problem = Problem.of(code, failed.problem(), failed.hint());
-      // Each attempt loads the primary, too.
-      findings.failures++;
-      long pause =
-          Math.min(
-              LAST_RETRY_MS, FIRST_RETRY_MS << Math.min(6, Math.max(0, findings.failures - 3)));
-      findings.notBefore = seen.now() + pause;
-      out.warn(result.problem() + "; the next attempt is in " + pause / 1000 + " s");
-    } else {
-      findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
+    switch (result) {
+      case Job.Result.Done _ -> {
+        attempts.cloned = job instanceof Job.Clone;
+        // pg_rewind leaves a server as it is if it finds nothing to undo.
+        findings.cleared = true;
+        comparison.settle();
+        health.resetFailures();
+        retryNow();
+      }
+      case Job.Result.NeedsClone(String problem) -> {
+        attempts.rewinds = RejoinDecision.MAX_REWINDS;
+        out.warn("this server is cloned instead of being rewound: " + problem);
+      }
+      case Job.Result.Failed(String problem, String hint) -> {
+        findings.problem = Problem.of(code, problem, hint);
+        // Each attempt loads the primary, too.
+        findings.failures++;
+        long pause =
+            Math.min(LAST_RETRY_MS, FIRST_RETRY_MS << Math.clamp(findings.failures - 3, 0, 6));
+        findings.notBefore = seen.now() + pause;
+        out.warn(problem + "; the next attempt is in " + pause / 1000 + " s");
+      }
+      case Job.Result.Refused _,
+          Job.Result.NoRoom _,
+          Job.Result.Converted _,
+          Job.Result.Inspected _ ->
+          findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
     }
   }
 }

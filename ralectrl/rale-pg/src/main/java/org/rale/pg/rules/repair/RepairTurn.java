@@ -36,7 +36,7 @@ final class RepairTurn {
 
   private RepairTurn() {}
 
-  static Optional<Wait> obstacle(Observation seen, Job job) {
+  static Optional<Wait> obstacle(Observation seen, Job.OfRepair job) {
     if (!seen.cluster().site().hasNoLeader()) {
       return Optional.empty();
     }
@@ -46,7 +46,7 @@ final class RepairTurn {
         return after(other);
       }
     }
-    if (!hasCopy(seen) || !overwrites(job) || otherNames(seen).isEmpty()) {
+    if (!hasCopy(seen) || !job.overwrites() || otherNames(seen).isEmpty()) {
       return Optional.empty();
     }
     AgentReport own = seen.cluster().member(seen.node());
@@ -99,10 +99,6 @@ final class RepairTurn {
     return hasCopy(seen) ? byName || lacksData : byName && lacksData;
   }
 
-  private static boolean overwrites(Job job) {
-    return job instanceof Job.Rewind || (job instanceof Job.Clone clone && clone.overwrites());
-  }
-
   private static boolean isBeingRepaired(AgentReport member) {
     return member.state() == AgentReport.State.CLONE || member.state() == AgentReport.State.REWIND;
   }
@@ -138,7 +134,7 @@ final class RepairTurn {
     return Optional.of(new Wait(cause, Problem.of(ProblemCode.WAITING_FOR_OTHER_SERVER, message)));
   }
 
-  private static Wait lastCopy(Observation seen, Job job) {
+  private static Wait lastCopy(Observation seen, Job.OfRepair job) {
     String name = otherNames(seen).get(0);
     return new Wait(
         Cause.LAST_COPY,

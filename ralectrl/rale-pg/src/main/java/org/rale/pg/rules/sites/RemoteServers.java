@@ -224,20 +224,25 @@ public final class RemoteServers {
   }
 
   private AgentSiteView.Remote describe(String name, @Nullable SiteReply reply) {
-    if (reply == null) {
-      return new AgentSiteView.Remote(name, Condition.UNKNOWN, Position.ZERO, "");
-    }
-    if (reply instanceof SiteReply.Answer answer) {
-      Condition standby = answer.report().streaming() ? Condition.STREAMING : Condition.WAITING;
-      Condition real = answer.writable() ? Condition.PRIMARY : standby;
-      return new AgentSiteView.Remote(
-          name, answer.report().drill() ? Condition.DRILL : real, answer.wal().end(), "");
-    }
-    Condition condition = callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE;
-    if (reply instanceof SiteReply.ErrorReply error) {
-      condition = error.rejected() ? Condition.REJECTING : Condition.FAILING;
-    }
-    return new AgentSiteView.Remote(
-        name, condition, Position.ZERO, ((SiteReply.NoAnswer) reply).reason());
+    return switch (reply) {
+      case null -> new AgentSiteView.Remote(name, Condition.UNKNOWN, Position.ZERO, "");
+      case SiteReply.Answer answer ->
+          new AgentSiteView.Remote(name, conditionOf(answer), answer.wal().end(), "");
+      case SiteReply.ErrorReply(_, boolean rejected, String reason) ->
+          new AgentSiteView.Remote(
+              name, rejected ? Condition.REJECTING : Condition.FAILING, Position.ZERO, reason);
+      case SiteReply.Silence(_, String reason) ->
+          new AgentSiteView.Remote(
+              name,
+              callers.containsKey(name) ? Condition.PREPARING : Condition.UNREACHABLE,
+              Position.ZERO,
+              reason);
+    };
+  }
+
+  private static Condition conditionOf(SiteReply.Answer answer) {
+    Condition standby = answer.report().streaming() ? Condition.STREAMING : Condition.WAITING;
+    Condition real = answer.writable() ? Condition.PRIMARY : standby;
+    return answer.report().drill() ? Condition.DRILL : real;
   }
 }

@@ -32,6 +32,9 @@ public final class Requests {
 
   sealed interface Phase {}
 
+  /** The states in which a {@link ShutdownPreparation} has begun, and may have to be undone. */
+  sealed interface Preparing extends Phase {}
+
   record Idle() implements Phase {}
 
   record Reloading() implements Phase {}
@@ -42,10 +45,10 @@ public final class Requests {
   record Testing(long since) implements Phase {}
 
   /** See {@link ShutdownPreparation}. A restart never does without the shutdown checkpoint. */
-  record Checkpointing() implements Phase {}
+  record Checkpointing() implements Preparing {}
 
   /** A primary's clients are to wait in their poolers. */
-  record Pausing(long since) implements Phase {}
+  record Pausing(long since) implements Preparing {}
 
   /** The store is told first, so that the next agent does not restart PostgreSQL a second time. */
   record Recorded() implements Phase {}
@@ -102,7 +105,10 @@ public final class Requests {
   }
 
   public boolean holdsClients() {
-    return phase.get() instanceof Pausing || phase.get() instanceof Recorded;
+    return switch (phase.get()) {
+      case Pausing _, Recorded _ -> true;
+      case Idle _, Reloading _, Answering _, Testing _, Checkpointing _, Restarting _ -> false;
+    };
   }
 
   public void reloaded(Answer answer) {
@@ -124,7 +130,7 @@ public final class Requests {
       shutdown.begin(seen, "restarting PostgreSQL on request", preparation.archiveWait(seen));
       return;
     }
-    if (replaced && (phase.get() instanceof Checkpointing || phase.get() instanceof Pausing)) {
+    if (replaced && phase.get() instanceof Preparing) {
       preparation.abandon();
     }
     ServerRequest request = seen.cluster().request();
@@ -145,11 +151,14 @@ public final class Requests {
   }
 
   private void reload(Observation seen, ServerRequest request) {
-    if (phase.get() instanceof Answering answering && isPolicyPublished(seen)) {
-      out.write(seen, request.answer(seen.cluster(), answering.answer()));
-    } else if (phase.get() instanceof Idle) {
-      phase.enter(new Reloading());
-      out.command(new Command.Reload());
+    switch (phase.get()) {
+      case Idle _ -> {
+        phase.enter(new Reloading());
+        out.command(new Command.Reload());
+      }
+      case Answering(Answer answer) when isPolicyPublished(seen) ->
+          out.write(seen, request.answer(seen.cluster(), answer));
+      case Reloading _, Answering _, Testing _, Preparing _, Recorded _, Restarting _ -> {}
     }
   }
 
@@ -182,28 +191,37 @@ public final class Requests {
           request,
           Answer.Outcome.REFUSED,
           "nothing was done: PostgreSQL is not running; see rale-pg list");
-    } else if (phase.get() instanceof Answering refusal) {
-      out.write(seen, request.answer(seen.cluster(), refusal.answer()));
-    } else if (phase.get() instanceof Pausing pausing) {
-      // A restart has no --force, and may be the cure for whatever keeps the poolers busy.
-      if (!health.isServing(seen)
-          || seen.since(pausing.since()) >= POOLERS_MS
-          || poolers.hold(seen)) {
-        record(seen, request);
+    } else {
+      prepareRestart(seen, request);
+    }
+  }
+
+  private void prepareRestart(Observation seen, ServerRequest request) {
+    switch (phase.get()) {
+      case Answering(Answer refusal) -> out.write(seen, request.answer(seen.cluster(), refusal));
+      case Pausing(long since) -> {
+        // A restart has no --force, and may be the cure for whatever keeps the poolers busy.
+        if (!health.isServing(seen) || seen.since(since) >= POOLERS_MS || poolers.hold(seen)) {
+          record(seen, request);
+        }
       }
-    } else if (jobs.isFree() && phase.get() instanceof Checkpointing) {
-      if (!preparation.step(seen)) {
-        return;
+      case Checkpointing _ -> {
+        if (!jobs.isFree() || !preparation.step(seen)) {
+          return;
+        }
+        if (health.isServing(seen) && !seen.policy().poolers().isEmpty()) {
+          phase.enter(new Pausing(seen.now()));
+          out.pollSoon();
+        } else {
+          record(seen, request);
+        }
       }
-      if (health.isServing(seen) && !seen.policy().poolers().isEmpty()) {
-        phase.enter(new Pausing(seen.now()));
-        out.pollSoon();
-      } else {
-        record(seen, request);
+      case Idle _, Reloading _, Testing _, Recorded _, Restarting _ -> {
+        if (jobs.isFree() && isTrialDue(seen)) {
+          phase.enter(new Testing(seen.now()));
+          jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
+        }
       }
-    } else if (jobs.isFree() && isTrialDue(seen)) {
-      phase.enter(new Testing(seen.now()));
-      jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
     }
   }
 

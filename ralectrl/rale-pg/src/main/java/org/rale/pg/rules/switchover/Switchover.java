@@ -160,15 +160,14 @@ public final class Switchover {
               : new Checking(request, new SwitchoverChecks(seen, forced)));
       preparation = new ShutdownPreparation(out, jobs);
     }
-    if (phase.get() instanceof Checking checking) {
-      check(seen, primary, checking);
-    } else if (phase.get() instanceof Pausing pausing) {
-      pause(seen, primary, pausing);
-    } else if (phase.get() instanceof Refusing refusing) {
-      preparation.abandon();
-      refuse(seen, refusing.request(), refusing.reason());
-    } else if (!(phase.get() instanceof AfterShutdown)) {
-      throw new IllegalStateException("unexpected " + phase.get());
+    switch (phase.get()) {
+      case Checking checking -> check(seen, primary, checking);
+      case Pausing pausing -> pause(seen, primary, pausing);
+      case Refusing(Request request, Problem reason) -> {
+        preparation.abandon();
+        refuse(seen, request, reason);
+      }
+      case Idle _, AfterShutdown _ -> {}
     }
   }
 
@@ -250,14 +249,13 @@ public final class Switchover {
     if (phase.get() instanceof Confirming confirming) {
       phase.enter(confirm(seen, confirming));
     }
-    if (phase.get() instanceof HandingOver handingOver) {
-      out.write(
-          seen,
-          handOver(seen, ChangeCause.SWITCHOVER, handingOver.successor(), shutdown.end(seen)));
-    } else if (phase.get() instanceof Canceling canceling) {
-      refuse(seen, canceling.request(), canceling.reason());
-    } else if (!(phase.get() instanceof Confirming)) {
-      throw new IllegalStateException("unexpected " + phase.get());
+    switch (phase.get()) {
+      case HandingOver(String successor) ->
+          out.write(seen, handOver(seen, ChangeCause.SWITCHOVER, successor, shutdown.end(seen)));
+      case Canceling(Request request, Problem reason) -> refuse(seen, request, reason);
+      case Confirming _ -> {}
+      case Idle _, BeforeShutdown _, Stopping _ ->
+          throw new IllegalStateException("unexpected " + phase.get());
     }
   }
 

@@ -109,7 +109,7 @@ public final class Resignation {
     return switch (disk.state(seen)) {
       case SLOW, HUNG -> disk.holdsUpSessions(seen) ? Fault.DISK_STALLED : null;
       case FAILING -> Fault.DISK_FAILING;
-      default -> null;
+      case UNKNOWN, OK, STRAINED -> null;
     };
   }
 }

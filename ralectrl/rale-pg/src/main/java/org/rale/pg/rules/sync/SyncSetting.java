@@ -49,8 +49,18 @@ public final class SyncSetting {
 
   /** An administrator may have emptied the setting. */
   public void observe(Observation seen) {
-    if ((seen.server() instanceof Server.Primary primary && primary.syncNamesEmpty())
-        || (seen.server() instanceof Server.Standby standby && standby.syncNamesEmpty())) {
+    boolean empty =
+        switch (seen.server()) {
+          case Server.Primary primary -> primary.syncNamesEmpty();
+          case Server.Standby standby -> standby.syncNamesEmpty();
+          case Server.Unavailable _,
+              Server.Stopped _,
+              Server.Empty _,
+              Server.Foreign _,
+              Server.Undecided _ ->
+              false;
+        };
+    if (empty) {
       noteEmpty();
     }
   }

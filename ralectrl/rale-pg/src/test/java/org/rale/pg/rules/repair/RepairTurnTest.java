@@ -37,7 +37,7 @@ final class RepairTurnTest {
     f.member("pg1", fields, SiteFixture.status("any", Problem.of(code, "a problem")));
   }
 
-  private static Guarded turnOf(Job job, String phase) {
+  private static Guarded turnOf(Job.OfRepair job, String phase) {
     return new Guarded(
         GOES,
         f -> report(f, "pg2", "state=replica", phase),
