@@ -151,61 +151,75 @@ final class AgentProcess {
   }
 
   private void perform(Action action) {
-    if (action instanceof Action.Exchange exchange) {
-      if (world.sites != null && exchange.update() != null) {
-        world.sites.writers.agentWrites(this, exchange.update());
-      }
-      if (exchange.update() != null) {
-        world.shared.requested(this, exchange.update());
-      }
-      new Exchange(this, exchange);
-    } else if (action instanceof Action.AskSite ask) {
-      site.ask(ask.server());
-    } else if (action instanceof Action.PublishSite publish) {
-      site.publish(publish);
-    } else if (action instanceof Action.Poll poll) {
-      polls.begin(poll.commands());
-    } else if (action instanceof Action.ProbeDisk) {
-      Probes.probeDisk(this);
-    } else if (action instanceof Action.AskWitnesses) {
-      Probes.askWitnesses(this);
-    } else if (action instanceof Action.Deadline deadline) {
-      machine.deadline = deadline.at();
-    } else if (action instanceof Action.ShortLease lease) {
-      if (world.isTraced()
-          && !(lease.grantors().equals(machine.shortLease.grantors())
-              && lease.term() == machine.shortLease.term())) {
-        world.trace(machine, "does", action);
-      }
-      machine.shortLease = lease;
-    } else if (action instanceof Action.Transition transition) {
-      machine.transitions.add(transition);
-      world.trace(machine, transition.message(), "");
-    } else {
+    if (world.isTraced() && isWorthTracing(action)) {
       world.trace(machine, "does", action);
-      Drills.judge(machine, action);
-      if (action instanceof Action.Log line) {
-        site.logged(line);
-      } else if (action instanceof Action.Fence) {
-        fence();
-      } else if (action instanceof Action.Run run) {
-        jobs.begin(run.job());
-      } else if (action instanceof Action.PausePoolers pause) {
-        world.pooler.pause(this, pause.notAfter());
-      } else if (action instanceof Action.ResumePoolers) {
-        world.pooler.resume(this);
-      } else if (action instanceof Action.Cancel) {
-        jobs.cancel();
-      } else if (action instanceof Action.Promoted && machine.postgres != null) {
-        machine.postgres.announced();
-      } else if (action instanceof Action.RememberSync remember) {
-        machine.syncObeyed = remember.obeyed();
-      } else if (action instanceof Action.Remember remember) {
-        SharedChanges.remember(this, remember.roster());
-      } else if (action instanceof Action.Exit exit) {
-        exit(exit.revoke());
-      }
     }
+    Drills.judge(machine, action);
+    switch (action) {
+      case Action.Exchange exchange -> {
+        if (world.sites != null && exchange.update() != null) {
+          world.sites.writers.agentWrites(this, exchange.update());
+        }
+        if (exchange.update() != null) {
+          world.shared.requested(this, exchange.update());
+        }
+        new Exchange(this, exchange);
+      }
+      case Action.AskSite ask -> site.ask(ask.server());
+      case Action.PublishSite publish -> site.publish(publish);
+      case Action.Poll poll -> polls.begin(poll.commands());
+      case Action.ProbeDisk _ -> Probes.probeDisk(this);
+      case Action.AskWitnesses _ -> Probes.askWitnesses(this);
+      case Action.Deadline(long at) -> machine.deadline = at;
+      case Action.ShortLease lease -> machine.shortLease = lease;
+      case Action.Transition transition -> {
+        machine.transitions.add(transition);
+        world.trace(machine, transition.message(), "");
+      }
+      case Action.Log line -> site.logged(line);
+      case Action.Fence _ -> fence();
+      case Action.Run run -> jobs.begin(run.job());
+      case Action.PausePoolers(long notAfter) -> world.pooler.pause(this, notAfter);
+      case Action.ResumePoolers _ -> world.pooler.resume(this);
+      case Action.Cancel _ -> jobs.cancel();
+      case Action.Promoted _ -> {
+        if (machine.postgres != null) {
+          machine.postgres.announced();
+        }
+      }
+      case Action.RememberSync(boolean obeyed) -> machine.syncObeyed = obeyed;
+      case Action.Remember remember -> SharedChanges.remember(this, remember.roster());
+      case Action.Exit exit -> exit(exit.revoke());
+    }
+  }
+
+  /** Returns false for the routine actions, which would bury the others. */
+  private boolean isWorthTracing(Action action) {
+    return switch (action) {
+      case Action.ShortLease lease ->
+          !lease.grantors().equals(machine.shortLease.grantors())
+              || lease.term() != machine.shortLease.term();
+      case Action.Exchange _,
+          Action.AskSite _,
+          Action.PublishSite _,
+          Action.Poll _,
+          Action.ProbeDisk _,
+          Action.AskWitnesses _,
+          Action.Deadline _,
+          Action.Transition _ ->
+          false;
+      case Action.Log _,
+          Action.Fence _,
+          Action.Run _,
+          Action.PausePoolers _,
+          Action.ResumePoolers _,
+          Action.Cancel _,
+          Action.Promoted _,
+          Action.RememberSync _,
+          Action.Remember _,
+          Action.Exit _ ->
+          true;
+    };
   }
 
   private void fence() {

@@ -40,9 +40,7 @@ final class Contracts {
       polling = false;
     } else if (input instanceof AgentInput.JobEnded) {
       job = null;
-    } else if (input instanceof AgentInput.Exchanged
-        || input instanceof AgentInput.LeaseEnded
-        || input instanceof AgentInput.StoreFailed) {
+    } else if (input instanceof AgentInput.ExchangeResult) {
       exchanging = false;
     }
   }
@@ -69,7 +67,7 @@ final class Contracts {
     Disk disk = machine.disk;
     require(disk == null || disk.pending == null, "starts a database whose cutover is undecided");
     require(disk != null && disk.role != Data.Role.HALF_REWOUND, "starts without a database");
-    require(!(job instanceof Job.Rewind || job instanceof Job.Clone), "starts during a copy");
+    require(!(job instanceof Job.OfRepair), "starts during a copy");
     require(!resume || disk.ending == Server.Ending.CLEAN, "resumes without a clean shutdown");
   }
 

@@ -113,9 +113,26 @@ final class Drills {
   /** Judges what an agent does. */
   static void judge(Machine machine, Action action) {
     boolean reachesOut =
-        action instanceof Action.Promoted
-            || action instanceof Action.PausePoolers
-            || action instanceof Action.ResumePoolers;
+        switch (action) {
+          case Action.Promoted _, Action.PausePoolers _, Action.ResumePoolers _ -> true;
+          case Action.Exchange _,
+              Action.Poll _,
+              Action.Deadline _,
+              Action.ShortLease _,
+              Action.Fence _,
+              Action.ProbeDisk _,
+              Action.AskWitnesses _,
+              Action.AskSite _,
+              Action.PublishSite _,
+              Action.Run _,
+              Action.Cancel _,
+              Action.Remember _,
+              Action.RememberSync _,
+              Action.Log _,
+              Action.Transition _,
+              Action.Exit _ ->
+              false;
+        };
     if (reachesOut && machine.postgres != null && machine.postgres.confined) {
       throw new SimFailure("in a drill, the agent of " + machine + " does " + action);
     }

@@ -40,31 +40,22 @@ final class Jobs {
 
   void begin(Job job) {
     running = job;
-    if (job instanceof Job.Initdb) {
-      then(300, 1500, this::initdb);
-    } else if (job instanceof Job.Checkpoint checkpoint) {
-      then(1, 20, () -> checkpoint(machine.postgres, checkpoint.count()));
-    } else if (job instanceof Job.TrialStart) {
-      then(300, 1500, () -> finish(trialResult()));
-    } else if (job instanceof Job.Inspect inspect) {
-      connect(inspect.source(), this::inspect);
-    } else if (job instanceof Job.SupplyWal supply) {
-      connect(supply.source(), this::supplyWal);
-    } else if (job instanceof Job.Recover recover) {
-      then(100, 2000, () -> recover(recover.fork()));
-    } else if (job instanceof Job.Rewind rewind) {
-      connect(rewind.source(), source -> rewind(source, rewind));
-    } else if (job instanceof Job.CheckClone check) {
-      connect(check.job().source(), source -> finish(check(source, check.job())));
-    } else if (job instanceof Job.Clone clone) {
-      connect(clone.source(), source -> copy(source, clone));
-    } else if (job instanceof Job.Convert convert) {
-      then(1, 50, () -> convert(convert.id()));
-    } else {
-      then(
-          1,
-          200,
-          () -> finishCutoverStep(world.cutovers.conclude(machine, job instanceof Job.Install)));
+    switch (job) {
+      case Job.Initdb _ -> then(300, 1500, this::initdb);
+      case Job.Checkpoint(int count) -> then(1, 20, () -> checkpoint(machine.postgres, count));
+      case Job.TrialStart _ -> then(300, 1500, () -> finish(trialResult()));
+      case Job.Inspect inspect -> connect(inspect.source(), this::inspect);
+      case Job.SupplyWal supply -> connect(supply.source(), this::supplyWal);
+      case Job.Recover recover -> then(100, 2000, () -> recover(recover.fork()));
+      case Job.Rewind rewind -> connect(rewind.source(), source -> rewind(source, rewind));
+      case Job.CheckClone(Job.Clone clone) ->
+          connect(clone.source(), source -> finish(check(source, clone)));
+      case Job.Clone clone -> connect(clone.source(), source -> copy(source, clone));
+      case Job.Convert(String id) -> then(1, 50, () -> convert(id));
+      case Job.Install _ ->
+          then(1, 200, () -> finishCutoverStep(world.cutovers.conclude(machine, true)));
+      case Job.Revert _ ->
+          then(1, 200, () -> finishCutoverStep(world.cutovers.conclude(machine, false)));
     }
   }
 
@@ -103,7 +94,7 @@ final class Jobs {
   }
 
   void interrupt() {
-    if (running instanceof Job.Rewind || running instanceof Job.Clone) {
+    if (running instanceof Job.OfRepair) {
       world.saw(Seen.JOB_INTERRUPTED);
     }
     ended++;

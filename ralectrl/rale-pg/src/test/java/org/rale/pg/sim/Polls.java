@@ -106,46 +106,65 @@ final class Polls {
   private String execute(Command command) {
     Postgres postgres = machine.postgres;
     Resets.judge(machine, command);
-    if (command instanceof Command.Start start) {
-      String failure = start(start.source(), start.syncNames(), false, start.confinement());
-      if (failure.isEmpty()) {
-        machine.postgres.recovery.useArchive = start.usesArchive();
+    switch (command) {
+      case Command.Start start -> {
+        String failure = start(start.source(), start.syncNames(), false, start.confinement());
+        if (failure.isEmpty()) {
+          machine.postgres.recovery.useArchive = start.usesArchive();
+        }
+        return failure;
       }
-      return failure;
-    } else if (command instanceof Command.Resume resume) {
-      return start(null, resume.syncNames(), true, resume.confinement());
-    } else if (command instanceof Command.Reload) {
-      machine.loaded = machine.configured;
-      machine.policy = SharedChanges.policy(machine);
-      world.saw(Seen.RELOADED);
-      agent.deliver(
-          new AgentInput.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
-    } else if (command instanceof Command.NoteRebind) {
-      machine.addresses.restarts();
-    } else if (command instanceof Command.ScanArchive scan) {
-      scanFrom = scan.from();
-      world.scannedAt = world.now();
-      scanEndsAt = world.in(0, 100);
-    } else if (command instanceof Command.Confirm confirm) {
-      if (confirm.standby() && machine.disk != null) {
-        machine.disk.role = Data.Role.STANDBY;
-        machine.disk.crashedOn = 0;
+      case Command.Resume resume -> {
+        return start(null, resume.syncNames(), true, resume.confinement());
       }
-    } else if (command instanceof Command.StopArchiver) {
-      if (postgres != null) {
-        postgres.stopArchiver();
+      case Command.Reload _ -> {
+        machine.loaded = machine.configured;
+        machine.policy = SharedChanges.policy(machine);
+        world.saw(Seen.RELOADED);
+        agent.deliver(
+            new AgentInput.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
       }
-    } else if (postgres == null) {
-      return command instanceof Command.Stop ? "" : "PostgreSQL is not running";
-    } else {
-      return execute(command, postgres);
+      case Command.NoteRebind _ -> machine.addresses.restarts();
+      case Command.ScanArchive(long from) -> {
+        scanFrom = from;
+        world.scannedAt = world.now();
+        scanEndsAt = world.in(0, 100);
+      }
+      case Command.Confirm(boolean standby) -> {
+        if (standby && machine.disk != null) {
+          machine.disk.role = Data.Role.STANDBY;
+          machine.disk.crashedOn = 0;
+        }
+      }
+      case Command.StopArchiver _ -> {
+        if (postgres != null) {
+          postgres.stopArchiver();
+        }
+      }
+      case Command.Stop _ when postgres == null -> {}
+      case Command.Stop _,
+          Command.Drain _,
+          Command.RestartArchiver _,
+          Command.EndSenders _,
+          Command.PromptStandbys _,
+          Command.Disconnect _,
+          Command.Follow _,
+          Command.Grant _,
+          Command.Detach _,
+          Command.SetSyncNames _,
+          Command.StartStandIn _,
+          Command.StopStandIn _,
+          Command.EndReaders _,
+          Command.UseArchive _,
+          Command.Promote _ -> {
+        return postgres == null ? "PostgreSQL is not running" : execute(command, postgres);
+      }
     }
     return "";
   }
 
   private String execute(Command command, Postgres postgres) {
-    boolean stops = command instanceof Command.Stop || command instanceof Command.Drain;
-    if (stops) {
+    if (command instanceof Command.Stop || command instanceof Command.Drain) {
       postgres.stopOrderedBy = agent;
     }
     if (machine.has(Trouble.COMMANDS_FAIL) && world.dice.chance(0.5)) {
@@ -160,59 +179,76 @@ final class Polls {
       return "";
     }
     Startup recovery = postgres.recovery;
-    if (stops) {
-      if (postgres.isWritable()) {
-        world.pooler.primaryStops();
-      }
-      agent.contracts.interrupts(postgres);
-      postgres.stop();
-      if (command instanceof Command.Drain drain) {
+    switch (command) {
+      case Command.Stop _ -> stop(postgres);
+      case Command.Drain drain -> {
+        stop(postgres);
         postgres.drain(drain, agent);
       }
-    } else if (command instanceof Command.EndSenders end) {
-      postgres.logicalSender = false;
-      for (Link link : List.copyOf(postgres.senders)) {
-        if (!end.except().contains(link.name)) {
-          link.close();
-          postgres.senders.remove(link);
+      case Command.EndSenders end -> {
+        postgres.logicalSender = false;
+        for (Link link : List.copyOf(postgres.senders)) {
+          if (!end.except().contains(link.name)) {
+            link.close();
+            postgres.senders.remove(link);
+          }
         }
       }
-
-    } else if (command instanceof Command.RestartArchiver) {
-      postgres.restartArchiver();
-    } else if (command instanceof Command.UseArchive use) {
-      recovery.useArchive = use.use();
-    } else if (!postgres.answersAgent()
-        && !(command instanceof Command.Promote && postgres.isWarm())) {
-      return "PostgreSQL does not answer";
-    } else if (command instanceof Command.Disconnect disconnect) {
-      postgres.disconnect(disconnect.client());
-    } else if (command instanceof Command.StartStandIn) {
-      if (machine.has(Trouble.NO_FREE_SENDER)) {
-        return "max_wal_senders is exceeded";
+      case Command.RestartArchiver _ -> postgres.restartArchiver();
+      case Command.UseArchive(boolean use) -> recovery.useArchive = use;
+      case Command _
+          when !postgres.answersAgent()
+              && !(command instanceof Command.Promote && postgres.isWarm()) -> {
+        return "PostgreSQL does not answer";
       }
-      postgres.syncCommit.startStandIn();
-    } else if (command instanceof Command.StopStandIn) {
-      postgres.syncCommit.endStandIn();
-    } else if (command instanceof Command.EndReaders) {
-      if (world.now() < recovery.blockedUntil) {
-        world.saw(Seen.READERS_ENDED);
+      case Command.Disconnect disconnect -> postgres.disconnect(disconnect.client());
+      case Command.StartStandIn _ -> {
+        if (machine.has(Trouble.NO_FREE_SENDER)) {
+          return "max_wal_senders is exceeded";
+        }
+        postgres.syncCommit.startStandIn();
       }
-      recovery.blockedUntil = 0;
-    } else if (command instanceof Command.PromptStandbys) {
-      machine.relieve(Trouble.REPLY_MISSED);
-    } else if (command instanceof Command.Promote promote) {
-      if (!hasDeadline() || machine.guard == null || machine.guard.isStopped()) {
-        return "the guard did not confirm the deadline";
+      case Command.StopStandIn _ -> postgres.syncCommit.endStandIn();
+      case Command.EndReaders _ -> {
+        if (world.now() < recovery.blockedUntil) {
+          world.saw(Seen.READERS_ENDED);
+        }
+        recovery.blockedUntil = 0;
       }
-      postgres.disk.role = Data.Role.PRIMARY;
-      if (!postgres.isInRecovery()) {
-        return "recovery is not in progress";
+      case Command.PromptStandbys _ -> machine.relieve(Trouble.REPLY_MISSED);
+      case Command.Promote(long timeline) -> {
+        if (!hasDeadline() || machine.guard == null || machine.guard.isStopped()) {
+          return "the guard did not confirm the deadline";
+        }
+        postgres.disk.role = Data.Role.PRIMARY;
+        if (!postgres.isInRecovery()) {
+          return "recovery is not in progress";
+        }
+        recovery.promote(timeline, false);
+        world.faults.aim(Faults.Moment.PROMOTING, machine);
       }
-      recovery.promote(promote.timeline(), false);
-      world.faults.aim(Faults.Moment.PROMOTING, machine);
+      case Command.Start _,
+          Command.Resume _,
+          Command.Reload _,
+          Command.NoteRebind _,
+          Command.ScanArchive _,
+          Command.Confirm _,
+          Command.StopArchiver _,
+          Command.Follow _,
+          Command.Grant _,
+          Command.Detach _,
+          Command.SetSyncNames _ ->
+          throw new IllegalStateException(command + " has been executed already");
     }
     return "";
+  }
+
+  private void stop(Postgres postgres) {
+    if (postgres.isWritable()) {
+      world.pooler.primaryStops();
+    }
+    agent.contracts.interrupts(postgres);
+    postgres.stop();
   }
 
   private void reload(Command command, Postgres postgres) {
@@ -364,14 +400,19 @@ final class Polls {
   }
 
   private Wal wal(Server server, Disk disk) {
-    long lsn = disk.log.end();
-    if (server instanceof Server.Standby) {
-      lsn = machine.postgres.recovery.visibleEnd();
-    } else if (server instanceof Server.Stopped && disk.ending == Server.Ending.CLEAN) {
-      lsn -= Log.RECORD;
-    } else if (!(server instanceof Server.Primary)) {
-      lsn -= lsn % Log.PAGE;
-    }
+    long end = disk.log.end();
+    long lsn =
+        switch (server) {
+          case Server.Primary _ -> end;
+          case Server.Standby _ -> machine.postgres.recovery.visibleEnd();
+          case Server.Stopped _ when disk.ending == Server.Ending.CLEAN -> end - Log.RECORD;
+          case Server.Stopped _,
+              Server.Unavailable _,
+              Server.Empty _,
+              Server.Foreign _,
+              Server.Undecided _ ->
+              end - end % Log.PAGE;
+        };
     return new Wal(new Position(disk.log.timeline(), lsn), disk.log.stint().forks);
   }
 
