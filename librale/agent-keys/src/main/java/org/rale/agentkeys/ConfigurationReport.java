@@ -144,7 +144,7 @@ public record ConfigurationReport(
               json.has("store_behind") && json.flag("store_behind"),
               json.has("edited_rules") && json.flag("edited_rules"),
               json.has("discarded") ? json.number("discarded") : Text.UNKNOWN);
-    } catch (MalformedException e) {
+    } catch (MalformedException _) {
       return null;
     }
   }

@@ -208,7 +208,7 @@ final class Details {
     try {
       JsonObject json = JsonObject.parse(Bytes.utf8(value).shared());
       return json.number("version") == VERSION ? reader.read(json) : fallback;
-    } catch (MalformedException e) {
+    } catch (MalformedException _) {
       return fallback;
     }
   }

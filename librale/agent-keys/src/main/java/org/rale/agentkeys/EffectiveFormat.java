@@ -114,7 +114,7 @@ final class EffectiveFormat {
     try {
       JsonObject json = JsonObject.parse(Bytes.utf8(text).shared());
       return json.number("version") == VERSION ? read(json) : null;
-    } catch (MalformedException e) {
+    } catch (MalformedException _) {
       return null;
     }
   }

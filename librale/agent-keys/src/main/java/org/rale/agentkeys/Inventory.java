@@ -67,7 +67,7 @@ public record Inventory(
       positions = Collections.unmodifiableMap(sorted);
       failover = valid(failover);
       invalid = valid(invalid);
-      limit = Math.max(1, Math.min(MAX_SLOTS, limit));
+      limit = Math.clamp(limit, 1, MAX_SLOTS);
       Map<String, SlotClient> known = new TreeMap<>(clients);
       known.keySet().retainAll(positions.keySet());
       clients = Collections.unmodifiableMap(known);
@@ -158,7 +158,7 @@ public record Inventory(
   /** Returns whether one of the lists lacks a slot, and not just because it was cut. */
   public boolean lacks(List<String> slots, String slot) {
     return !slots.contains(slot)
-        && (slots.size() < slotLimit() || slot.compareTo(slots.get(slots.size() - 1)) < 0);
+        && (slots.size() < slotLimit() || slot.compareTo(slots.getLast()) < 0);
   }
 
   private long slotLimit() {

@@ -65,7 +65,7 @@ public record Quorum(List<String> standbys, int required) {
       return primary + " -";
     }
     return term == 0
-        ? primary + " " + standbys.get(0)
+        ? primary + " " + standbys.getFirst()
         : primary + " any" + required + "(" + String.join(",", standbys) + ") term=" + term;
   }
 

@@ -141,7 +141,7 @@ public record SharedSettings(Map<String, Entry> entries) {
   private static @Nullable String decode(String value) {
     try {
       return URLDecoder.decode(value.replace('~', '%'), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       return null;
     }
   }

@@ -107,7 +107,7 @@ public record StoreNodes(List<Node> nodes, Function<String, List<Cause.Step>> re
   public Optional<Node> beside(String server, @Nullable Address address) {
     List<Node> there = address == null ? List.of() : at(address.host());
     return there.size() == 1
-        ? Optional.of(there.get(0))
+        ? Optional.of(there.getFirst())
         : nodes.stream().filter(node -> node.name().equalsIgnoreCase(server)).findFirst();
   }
 

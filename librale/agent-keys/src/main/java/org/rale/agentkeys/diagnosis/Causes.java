@@ -102,7 +102,7 @@ public final class Causes {
   private Cause ofGroup(Problem identity, List<Problem> group) {
     List<Problem> ordered = new ArrayList<>(group);
     ordered.sort(Comparator.comparing(each -> !identity(each).equals(identity)));
-    Problem first = ordered.get(0);
+    Problem first = ordered.getFirst();
     List<Problem> roots =
         ordered.stream().filter(each -> identity(each).equals(identity(first))).toList();
     Problem root =

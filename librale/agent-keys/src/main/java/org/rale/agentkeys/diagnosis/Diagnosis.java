@@ -194,7 +194,7 @@ public record Diagnosis(
                   ProblemCode.DISK_FAILING,
                   "its disk is full or failing",
                   "free some space, or see the error in its agent's log"));
-      default -> {}
+      case UNKNOWN, OK, STRAINED -> {}
     }
     if (member.agent().problem() != null) {
       sites.restate(member.agent().problem(), member).ifPresent(problems::add);
@@ -271,7 +271,7 @@ public record Diagnosis(
 
   /** Returns whether applications cannot write, or can write at both sites. */
   public boolean isCritical() {
-    return !problems.isEmpty() && problems.get(0).severity() == Severity.CRITICAL;
+    return !problems.isEmpty() && problems.getFirst().severity() == Severity.CRITICAL;
   }
 
   /** Returns the problems of one server. */

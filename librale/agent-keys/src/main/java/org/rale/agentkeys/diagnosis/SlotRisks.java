@@ -40,7 +40,7 @@ public final class SlotRisks {
             primary.version() >= 170_000
                 ? "give the slot the option failover, and keep slot_size above 0"
                 : "drop the slot once its client has read them",
-            slots.get(0)));
+            slots.getFirst()));
   }
 
   /**

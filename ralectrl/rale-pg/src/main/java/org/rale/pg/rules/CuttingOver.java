@@ -195,7 +195,7 @@ final class CuttingOver implements AgentRole {
       jobs.runOnData(
           seen,
           new Job.Convert(cutover.id()),
-          (later, result) -> phase.enter(new Deciding(cutover.id(), result)));
+          (_, result) -> phase.enter(new Deciding(cutover.id(), result)));
     }
   }
 
@@ -210,7 +210,7 @@ final class CuttingOver implements AgentRole {
           cutover.kind() == Cutover.Kind.UPGRADE
               ? canceled.putFor(Key.HANDOVER, seen.node(), HANDOVER_MS)
               : canceled,
-          later -> out.warn("the conversion has failed: " + result.problem()));
+          _ -> out.warn("the conversion has failed: " + result.problem()));
     }
   }
 
@@ -218,7 +218,7 @@ final class CuttingOver implements AgentRole {
     out.write(
         seen,
         cutover.canceled(reason).replacing(seen.cluster()),
-        later -> out.warn("the " + cutover.kind().word() + " is canceled: " + reason));
+        _ -> out.warn("the " + cutover.kind().word() + " is canceled: " + reason));
   }
 
   /**

@@ -368,7 +368,7 @@ final class Leader implements AgentRole {
       // A volume may not be mounted. An empty database must not take the place of the real one.
       release(seen, "the data directory is empty");
     } else if (jobs.isFree()) {
-      jobs.runOnData(seen, new Job.Initdb(), (later, result) -> initdbEnded(result));
+      jobs.runOnData(seen, new Job.Initdb(), (_, result) -> initdbEnded(result));
     }
   }
 
@@ -490,7 +490,7 @@ final class Leader implements AgentRole {
       update = update.put(Key.ABANDONED, next - 1);
     }
     history.promoting(seen, next);
-    out.write(seen, update, later -> phase.enter(new Reserved(next)));
+    out.write(seen, update, _ -> phase.enter(new Reserved(next)));
   }
 
   /**

@@ -163,8 +163,7 @@ final class PrimaryDuties {
     out.pollSoon();
     if (jobs.isFree() && seen.now() >= checkpointAt) {
       jobs.run(
-          new Job.Checkpoint(1),
-          (later, result) -> checkpointAt = later.now() + CHECKPOINT_AGAIN_MS);
+          new Job.Checkpoint(1), (later, _) -> checkpointAt = later.now() + CHECKPOINT_AGAIN_MS);
     }
   }
 }

@@ -152,7 +152,7 @@ final class Publisher {
         // With a slow store, a report is always due.
         writeWithSettings(seen, update);
       } else {
-        out.write(seen, update, later -> published(current));
+        out.write(seen, update, _ -> published(current));
       }
     } else if (lock.held() && archived.isNewTo(cluster)) {
       out.write(seen, archived.addTo(seen.asHolder(), cluster));
@@ -176,7 +176,7 @@ final class Publisher {
     out.write(
         seen,
         update.putSettings(seen.node(), notes.settings(), notes.effective(), lock.lease()),
-        later -> settings = next);
+        _ -> settings = next);
   }
 
   /** Corrects only the state of the disk in the last report. */
@@ -303,7 +303,7 @@ final class Publisher {
       out.write(
           seen,
           Update.NONE.ifUnchanged(cluster, Key.TIMELINE, Key.SYSTEM).put(Key.TIMELINE, timeline),
-          later -> eligibility.timelineRegistered(timeline));
+          _ -> eligibility.timelineRegistered(timeline));
     }
   }
 

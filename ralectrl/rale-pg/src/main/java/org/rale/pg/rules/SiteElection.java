@@ -118,7 +118,7 @@ final class SiteElection {
             && !forks.isEmpty()
             && !served
             && timeline != site.restoredOn();
-    return byHand ? forks.get(forks.size() - 1) : seen.position();
+    return byHand ? forks.getLast() : seen.position();
   }
 
   private static Position receivedBy(AgentReport member) {
@@ -212,7 +212,10 @@ final class SiteElection {
       return;
     }
     AgentReport best =
-        Criterion.highest(BY_WAL).then(Criterion.amongEquals(seen.cluster())).best(reported).get(0);
+        Criterion.highest(BY_WAL)
+            .then(Criterion.amongEquals(seen.cluster()))
+            .best(reported)
+            .getFirst();
     Optional<AgentReport> awaited =
         candidates.stream().filter(member -> isAwaited(seen, member, best)).findFirst();
     if (awaited.isPresent() && awaited.get().name().equals(seen.node())) {

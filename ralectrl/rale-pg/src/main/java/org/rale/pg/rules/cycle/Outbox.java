@@ -116,7 +116,7 @@ public final class Outbox {
   }
 
   public void write(Observation seen, Update update) {
-    write(seen, update, later -> {});
+    write(seen, update, _ -> {});
   }
 
   /**

@@ -109,7 +109,7 @@ public final class DiskHealth {
       countedAt = seen.reportedAt();
       boolean waiting =
           !(seen.server() instanceof Server.Primary primary) || primary.waitsForDisk();
-      waits = Math.max(0, Math.min(2 * ENOUGH_WAITS, waits + (waiting ? 1 : -1)));
+      waits = Math.clamp(waits + (waiting ? 1 : -1), 0, 2 * ENOUGH_WAITS);
     }
     if (!isPrompt(seen)) {
       out.pollAt(seen.reportedAt() + slowMs / 2);

@@ -111,7 +111,7 @@ public final class Poolers {
           seen.asHolder()
               .ifUnchanged(seen.cluster(), Key.POOLERS)
               .put(Key.POOLERS, seen.node() + " " + seen.policy().poolers()),
-          later -> {
+          _ -> {
             phase.enter(new Pausing(inherits));
             out.emit(new Action.PausePoolers(decidedAt + BEGIN_MS));
           });

@@ -138,7 +138,7 @@ final class Incidents {
     out.write(
         seen,
         update,
-        later -> {
+        _ -> {
           unconfirmed = 0;
           confirmed.run();
         });

@@ -172,7 +172,7 @@ public final class PromotionHistory {
     out.write(
         seen,
         seen.asHolder().put(change.path(seen.cluster()), change.encode(), 0),
-        later -> unrecorded = null);
+        _ -> unrecorded = null);
     return true;
   }
 }

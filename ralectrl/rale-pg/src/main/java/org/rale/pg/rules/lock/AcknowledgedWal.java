@@ -84,7 +84,7 @@ public final class AcknowledgedWal {
       return self.acknowledged().lsn();
     }
     List<Position> forks = seen.data().wal().forks();
-    return forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn();
+    return forks.isEmpty() ? 0 : forks.getLast().lsn();
   }
 
   private static long endOfRecords(Server.Sender sender) {

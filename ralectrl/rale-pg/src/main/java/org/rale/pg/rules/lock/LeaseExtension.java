@@ -56,7 +56,7 @@ public final class LeaseExtension {
     }
     Map<String, String> fields = Text.fields(cluster.get(Key.LEASE_EXTENSION).value());
     return Text.number(fields.getOrDefault("token", "")) == cluster.get(Key.LAST).revision()
-        ? Math.max(0, Math.min(LONGEST_MS, Text.number(fields.getOrDefault("ms", ""))))
+        ? Math.clamp(Text.number(fields.getOrDefault("ms", "")), 0, LONGEST_MS)
         : 0;
   }
 
@@ -101,7 +101,7 @@ public final class LeaseExtension {
         ms == 0
             ? update.delete(Key.LEASE_EXTENSION)
             : update.put(Key.LEASE_EXTENSION, "version=1 token=" + seen.token() + " ms=" + ms),
-        later -> {
+        _ -> {
           certainMs = ms;
           out.debug("the short lease lasts " + (Action.ShortLease.LENGTH_MS + ms) + " ms");
         });

@@ -83,7 +83,7 @@ public record ServerReport(
         || !Text.isName(system)) {
       return Optional.empty();
     }
-    Position end = history.remove(history.size() - 1);
+    Position end = history.removeLast();
     return Optional.of(
         new ServerReport(
             fields.getOrDefault("pairing", ""),

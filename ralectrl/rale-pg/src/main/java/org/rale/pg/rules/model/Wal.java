@@ -38,7 +38,7 @@ public record Wal(Position end, List<Position> forks) {
     List<Position> mine = segments();
     List<Position> theirs = other.segments();
     // Data from a backup may lack the history file of their timeline.
-    while (forks.isEmpty() && theirs.size() > 1 && theirs.get(0).timeline() < end.timeline()) {
+    while (forks.isEmpty() && theirs.size() > 1 && theirs.getFirst().timeline() < end.timeline()) {
       theirs.remove(0);
     }
     Position shared = Position.ZERO;

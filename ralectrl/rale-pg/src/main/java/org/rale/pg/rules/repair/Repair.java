@@ -261,7 +261,7 @@ public final class Repair {
         && seen.data().crashed()) {
       findings.recovered = true;
       // If it fails, the rewind repeats it and reports the failure.
-      jobs.runOnData(seen, new Job.Recover(fork), (later, result) -> {});
+      jobs.runOnData(seen, new Job.Recover(fork), (_, _) -> {});
     }
   }
 
@@ -454,7 +454,7 @@ public final class Repair {
     switch (remedy) {
       case WAIT -> {}
       case SUPPLY_WAL ->
-          jobs.run(new Job.SupplyWal(source.address()), (later, result) -> walSupplied(result));
+          jobs.run(new Job.SupplyWal(source.address()), (_, result) -> walSupplied(result));
       case ACCEPT_DELAY -> findings.problem = null;
       case RESTART -> {
         attempts.restarted = true;

@@ -135,7 +135,7 @@ final class RepairTurn {
   }
 
   private static Wait lastCopy(Observation seen, Job.OfRepair job) {
-    String name = otherNames(seen).get(0);
+    String name = otherNames(seen).getFirst();
     return new Wait(
         Cause.LAST_COPY,
         Problem.of(

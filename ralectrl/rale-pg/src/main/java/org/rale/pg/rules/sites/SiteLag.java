@@ -57,7 +57,7 @@ final class SiteLag {
 
   /** Returns for how long there has been WAL that the other site lacks, or a lower bound. */
   long unreachedMs(long now) {
-    long first = samples.isEmpty() ? now : samples.get(0).at();
+    long first = samples.isEmpty() ? now : samples.getFirst().at();
     return now - (safeAt == LONG_AGO ? first : safeAt);
   }
 

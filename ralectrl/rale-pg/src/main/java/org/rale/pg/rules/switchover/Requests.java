@@ -219,7 +219,7 @@ public final class Requests {
       case Idle _, Reloading _, Testing _, Recorded _, Restarting _ -> {
         if (jobs.isFree() && isTrialDue(seen)) {
           phase.enter(new Testing(seen.now()));
-          jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
+          jobs.run(new Job.TrialStart(), (_, result) -> trialEnded(result));
         }
       }
     }
@@ -231,7 +231,7 @@ public final class Requests {
   }
 
   private void record(Observation seen, ServerRequest request) {
-    out.write(seen, request.beginRestart(seen.cluster()), later -> phase.enter(new Recorded()));
+    out.write(seen, request.beginRestart(seen.cluster()), _ -> phase.enter(new Recorded()));
   }
 
   /** A trial that could not be made, as on a full disk, is no reason to refuse. */

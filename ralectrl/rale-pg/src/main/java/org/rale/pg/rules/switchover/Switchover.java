@@ -299,7 +299,7 @@ public final class Switchover {
       out.write(
           seen,
           SwitchoverRequest.refuse(seen.cluster(), reason, lock.lease()),
-          later -> phase.enter(new Idle()));
+          _ -> phase.enter(new Idle()));
     }
   }
 }

@@ -194,7 +194,7 @@ public final class SwitchoverChecks {
     if (!accepted && (self == null || self.missingAddress().isEmpty())) {
       target.missingAddress().ifPresent(impairments::add);
     }
-    return impairments.isEmpty() ? null : impairments.get(0);
+    return impairments.isEmpty() ? null : impairments.getFirst();
   }
 
   /** Returns whether segments wait for the archive that the target may not have. */

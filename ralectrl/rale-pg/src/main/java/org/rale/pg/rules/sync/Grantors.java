@@ -103,6 +103,8 @@ final class Grantors {
   }
 
   private static @Nullable AgentReport onlyMember(Observation seen, Quorum quorum) {
-    return quorum.standbys().size() == 1 ? seen.cluster().member(quorum.standbys().get(0)) : null;
+    return quorum.standbys().size() == 1
+        ? seen.cluster().member(quorum.standbys().getFirst())
+        : null;
   }
 }

@@ -139,7 +139,7 @@ public final class StandbyChoice {
             .then(Criterion.PRIORITY)
             .then(Criterion.named(List.of(primary.syncNames())))
             .best(prompt.isEmpty() ? apart : prompt)
-            .get(0);
+            .getFirst();
     return Quorum.of(List.of(single.name()));
   }
 
