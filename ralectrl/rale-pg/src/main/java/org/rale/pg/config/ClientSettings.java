@@ -56,7 +56,7 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
       Path socket = local.socket().path();
       Path directory = socket.getParent();
       // In a directory such as /tmp, another user could pose as raled.
-      if (!store.endpoints().get(0).equals(local.dstore().toString())
+      if (!store.endpoints().getFirst().equals(local.dstore().toString())
           || directory == null
           || !socket.isAbsolute()
           || !Files.isWritable(socket)

@@ -53,7 +53,7 @@ public final class SettingsFile {
     List<ConfigProblem> problems = new ArrayList<>();
     List<ConfigText.Line> lines = ConfigText.parse(file.toString(), content(file), problems);
     if (!problems.isEmpty()) {
-      throw ConfigFile.invalid(problems.get(0));
+      throw ConfigFile.invalid(problems.getFirst());
     }
     if (lines.isEmpty()) {
       throw Failure.usage(file + ": the file contains no settings", MANUAL);
@@ -85,7 +85,7 @@ public final class SettingsFile {
   private static String content(Path file) throws Failure {
     List<ConfigProblem> problems = new ArrayList<>();
     return EditorText.readLeniently(file, SettingsFile::isIntactOutsideComments, problems)
-        .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+        .orElseThrow(() -> ConfigFile.invalid(problems.getFirst()));
   }
 
   /** A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting. */

@@ -41,7 +41,10 @@ public enum Sibling {
   SERVERS(".servers"),
   BACKUP_SCHEDULE(".backup-schedule"),
   PROGRAMS(".programs"),
-  /** It also tells archive_command that the directory is no copy. */
+  /**
+   * The agent's lock on the data directory, which also tells archive_command that the directory is
+   * no copy.
+   */
   LOCK(".lock"),
   INSTANCE(".instance"),
   REINIT(".reinit"),

@@ -11,7 +11,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -36,11 +36,11 @@ final class Listener implements AutoCloseable {
   private final List<ServerSocketChannel> sockets;
   private final Function<String, Reply> handler;
   private final long timeoutMs;
-  private final Thread thread = new Thread(this::serve, "health");
+  private final Thread thread = Thread.ofPlatform().name("health").daemon().unstarted(this::serve);
   private final ByteBuffer buffer = ByteBuffer.allocate(MAX_REQUEST_BYTES);
 
   /** The oldest first. */
-  private final Set<Client> clients = new LinkedHashSet<>();
+  private final SequencedSet<Client> clients = new LinkedHashSet<>();
 
   private volatile boolean closed;
 
@@ -68,7 +68,6 @@ final class Listener implements AutoCloseable {
     for (ServerSocketChannel socket : sockets) {
       socket.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
     }
-    thread.setDaemon(true);
     thread.start();
   }
 
@@ -88,7 +87,7 @@ final class Listener implements AutoCloseable {
   /** Drops overdue clients. Returns the milliseconds until the next is due; 0 if there is none. */
   private long expire() {
     while (!clients.isEmpty()) {
-      Client oldest = clients.iterator().next();
+      Client oldest = clients.getFirst();
       long left = timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.acceptedAt);
       if (left > 0) {
         return left;
@@ -120,7 +119,7 @@ final class Listener implements AutoCloseable {
         return;
       }
       if (clients.size() == MAX_CONNECTIONS) {
-        drop(clients.iterator().next());
+        drop(clients.getFirst());
       }
       Client client = new Client(channel);
       clients.add(client);

@@ -217,7 +217,7 @@ public final class Host {
         "PATH", programs.directory() + ":" + environment.getOrDefault("PATH", "/usr/bin:/bin"));
     // PostgreSQL would report its own start and end to systemd as those of the unit.
     environment.remove("NOTIFY_SOCKET");
-    // It would replace the name under which a standby streams.
+    // This variable would replace the name under which a standby streams.
     environment.remove("PGAPPNAME");
     if (System.getProperty("rale.pg.arenas") != null) {
       // The launcher has set it for the JVM alone.

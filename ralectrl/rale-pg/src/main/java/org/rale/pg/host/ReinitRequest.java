@@ -18,7 +18,10 @@ import org.rale.pg.rules.model.Consent;
  * Consent} or is the agent's own, which stays until the data have been replaced.
  */
 public final class ReinitRequest {
-  /** It has no version, so that every release takes it for a request without a consent. */
+  /**
+   * A request for a file copy has no version, so that every release takes it for a request without
+   * a consent.
+   */
   private static final String FOR_FILE_COPY = "cause=file-copy\n";
 
   private final String node;

@@ -41,7 +41,7 @@ public final class Runner {
 
     /** Returns the last line; empty if there is none. */
     public String last() {
-      return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+      return lines.isEmpty() ? "" : lines.getLast();
     }
 
     /** Returns the line that best explains a failure. */
@@ -104,7 +104,7 @@ public final class Runner {
     command.addAll(List.of("timeout", "-k", "2", Long.toString(limitSeconds), "sh", "-c", EXEC));
     command.add("sh");
     command.addAll(program.subList(1, program.size()));
-    builder.environment().put("RALE_PG_PROGRAM", program.get(0));
+    builder.environment().put("RALE_PG_PROGRAM", program.getFirst());
     return builder.command(command).redirectErrorStream(true).start();
   }
 

@@ -27,7 +27,7 @@ public record Segments(Wal wal, long size) {
 
   /** Returns the start of the first segment of the last timeline. */
   public long begin() {
-    return wal.forks().isEmpty() ? 0 : floor(wal.forks().get(wal.forks().size() - 1).lsn());
+    return wal.forks().isEmpty() ? 0 : floor(wal.forks().getLast().lsn());
   }
 
   /** Returns the start of the segment that is not complete yet. */

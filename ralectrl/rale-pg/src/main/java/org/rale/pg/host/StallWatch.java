@@ -33,10 +33,8 @@ public final class StallWatch {
    * @param gauge returns a number that changes whenever the task advances
    */
   public void start(LongSupplier gauge, Runnable abort) {
-    Thread thread = new Thread(() -> watch(gauge, abort), "server-progress");
-    thread.setDaemon(true);
     try {
-      thread.start();
+      Thread.ofPlatform().name("server-progress").daemon().start(() -> watch(gauge, abort));
     } catch (OutOfMemoryError e) {
       // Sessions have used up the limit of tasks. That must end neither the task nor the agent.
     }

@@ -163,8 +163,7 @@ public final class WalDirectory {
   }
 
   private long lastPage(List<String> names, long timeline, ControlFile control) {
-    for (int index = names.size() - 1; index >= 0; index--) {
-      String name = names.get(index);
+    for (String name : names.reversed()) {
       if (isSegment(name) && timelineOf(name) == timeline && isWritten(name, control)) {
         return startOf(name, control.segmentSize()) + lastOffset(name, control);
       }

@@ -244,7 +244,7 @@ public final class WalReader {
       nextOid = reserved.getAsLong();
       firstReservedOid = OptionalLong.of(firstReservedOid.orElse(beforeBatch(nextOid)));
     } else if (record.isShutdown() && start != control.checkpoint()) {
-      // It gives back the unused OIDs.
+      // A shutdown gives back the unused OIDs.
       nextOid = record.nextOidOfCheckpoint().orElse(beforeBatch(nextOid));
     }
   }

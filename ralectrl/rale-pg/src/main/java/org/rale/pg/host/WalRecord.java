@@ -112,7 +112,7 @@ public final class WalRecord {
       return OptionalLong.empty();
     }
     int countAt = infoAt + Integer.BYTES * ((info & XINFO_HAS_DBINFO) == 0 ? 1 : 3);
-    // They are in ascending order.
+    // The IDs of the subtransactions are in ascending order.
     int kept = Math.min(bytes.getInt(countAt), (bytes.position() - countAt) / Integer.BYTES - 1);
     return OptionalLong.of(unsigned(countAt + kept * Integer.BYTES));
   }

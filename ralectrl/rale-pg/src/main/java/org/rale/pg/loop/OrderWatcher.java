@@ -69,11 +69,7 @@ final class OrderWatcher {
   }
 
   private static Executor executor(String name) {
-    return Executors.newSingleThreadExecutor(task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    });
+    return Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon().factory());
   }
 
   List<Problem> warnings() {
@@ -124,7 +120,7 @@ final class OrderWatcher {
       warnings = List.of();
     } else if (policy == null) {
       timer.stop();
-      // It is not logged, because "backup enable" passes through this state.
+      // The warning is not logged, because "backup enable" passes through this state.
       warnings = order == null ? schedule.whenLost() : List.of();
     } else if (order == null && cluster.hasPrimary()) {
       keepBackups(policy, cluster, keys);

@@ -144,20 +144,18 @@ final class StoreThreads {
 
   /** Starts a daemon thread that does the work over and over. */
   static void repeat(String name, Work work) {
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                while (true) {
-                  work.run();
-                }
-              } catch (InterruptedException e) {
-                throw new IllegalStateException("nothing interrupts this thread", e);
-              }
-            },
-            name);
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform()
+        .name(name)
+        .daemon()
+        .start(() -> {
+          try {
+            while (true) {
+              work.run();
+            }
+          } catch (InterruptedException e) {
+            throw new IllegalStateException("nothing interrupts this thread", e);
+          }
+        });
   }
 
   /** Begins an exchange. The result is passed on in the thread that made it. */

@@ -27,7 +27,7 @@ record Invocation(List<String> words, Map<String, String> environment, Path root
     List<String> words = List.of(Disk.read(process.resolve("cmdline")).split("\0"));
     if (words.size() == 1) {
       // A process that sets its title leaves a single word.
-      words = List.of(words.get(0).split(" "));
+      words = List.of(words.getFirst().split(" "));
     }
     words =
         words.stream()
@@ -85,7 +85,7 @@ record Invocation(List<String> words, Map<String, String> environment, Path root
         Invocation command =
             new Invocation(words.subList(index, words.size()), environment, root, directory);
         if (word.equals("cd") && !command.arguments().isEmpty()) {
-          directory = command.path(command.arguments().get(0));
+          directory = command.path(command.arguments().getFirst());
         } else if (Program.of(command).isPresent()) {
           if (!command.isNameAfter(index == 0 ? "exec" : words.get(index - 1))) {
             found.add(new Invocation(command.words, Map.copyOf(environment), root, directory));
@@ -107,7 +107,7 @@ record Invocation(List<String> words, Map<String, String> environment, Path root
 
   /** The word postgres is more often a user or a database than the program. */
   private boolean isNameAfter(String previous) {
-    return words.get(0).equals("postgres")
+    return words.getFirst().equals("postgres")
         && !previous.equals("exec")
         && (previous.matches("-[Ud]") || !String.join(" ", arguments()).startsWith("-D"));
   }
@@ -120,7 +120,7 @@ record Invocation(List<String> words, Map<String, String> environment, Path root
   }
 
   String name() {
-    return words.get(0).substring(words.get(0).lastIndexOf('/') + 1);
+    return words.getFirst().substring(words.getFirst().lastIndexOf('/') + 1);
   }
 
   List<String> arguments() {

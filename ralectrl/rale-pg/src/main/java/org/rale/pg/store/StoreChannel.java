@@ -68,7 +68,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
                   + " rale is correct ("
                   + String.join("; ", silent)
                   + ")"
-              : misconfigured.get(0));
+              : misconfigured.getFirst());
     }
     served = true;
     for (String problem : misconfigured) {
@@ -104,7 +104,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
    * be on the primary's machine, and would delay a failover. Any thread may call this.
    */
   public void tryFirst(String cluster) {
-    if (!endpoints.isAtFirst() && EndpointCheck.isPrompt(endpoints().get(0), cluster)) {
+    if (!endpoints.isAtFirst() && EndpointCheck.isPrompt(endpoints().getFirst(), cluster)) {
       firstWorks = true;
     }
   }

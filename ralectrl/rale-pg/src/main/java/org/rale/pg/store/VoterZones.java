@@ -52,6 +52,6 @@ public record VoterZones(List<String> zones) {
             .map(member -> member.traits().zone())
             .distinct()
             .toList();
-    return found.size() == 1 ? found.get(0) : "";
+    return found.size() == 1 ? found.getFirst() : "";
   }
 }

@@ -39,10 +39,8 @@ public final class WitnessConnections implements Closeable {
     probe = new Request.Probe(cluster);
     for (Endpoint endpoint : channel.endpoints()) {
       Witness witness = new Witness(endpoint.copy());
-      Thread thread = new Thread(witness, "witness");
-      thread.setDaemon(true);
       try {
-        thread.start();
+        Thread.ofPlatform().name("witness").daemon().start(witness);
         witnesses.add(witness);
       } catch (OutOfMemoryError ignored) {
         // A reload at the limit on tasks must not end the agent.

@@ -215,7 +215,7 @@ final class DatabaseCheck {
           "the indexes of the database %s were built with another version of its collation"
               .formatted(database),
           COLLATION_REMEDY
-              + "ALTER DATABASE %s REFRESH COLLATION VERSION".formatted(own.get(0).text()));
+              + "ALTER DATABASE %s REFRESH COLLATION VERSION".formatted(own.getFirst().text()));
     }
     try {
       List<String> names = session.query(INDEXED_COLLATIONS).stream().map(ResultRow::text).toList();
@@ -224,7 +224,7 @@ final class DatabaseCheck {
           : changed(
               "indexes of the database %s may have been built with another version of the collation %s"
                   .formatted(database, String.join(", ", names)),
-              COLLATION_REMEDY + "ALTER COLLATION %s REFRESH VERSION".formatted(names.get(0)));
+              COLLATION_REMEDY + "ALTER COLLATION %s REFRESH VERSION".formatted(names.getFirst()));
     } catch (SQLException e) {
       if (isPassing(e)) {
         throw e;

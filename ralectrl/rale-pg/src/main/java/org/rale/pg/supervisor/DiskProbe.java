@@ -44,7 +44,10 @@ final class DiskProbe {
   /** Less than this may be used up before the probe is written. */
   private static final long FULL_TABLESPACE_BYTES = 8 << 20;
 
-  /** It is unlinked as soon as it is open, and PostgreSQL's tools skip names with this prefix. */
+  /**
+   * The probe's file is unlinked as soon as it is open, and PostgreSQL's tools skip names with this
+   * prefix.
+   */
   private static final String TEMPORARY = "pgsql_tmp.rale-probe";
 
   private final Path data;

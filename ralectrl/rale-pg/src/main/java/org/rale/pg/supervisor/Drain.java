@@ -122,10 +122,11 @@ final class Drain {
       if (rows.isEmpty()) {
         session.change(FLUSH);
       } else if (quiet
-          && rows.get(0).standbyHasAll()
-          && (rows.get(0).sentToAll() || othersHadTime)
+          && rows.getFirst().standbyHasAll()
+          && (rows.getFirst().sentToAll() || othersHadTime)
           && (archives ? wal.readySegments() == 0 : othersHadTime || !postmaster.isArchiving())) {
-        return new Position(WalDirectory.timelineOf(rows.get(0).segment()), rows.get(0).flushed());
+        return new Position(
+            WalDirectory.timelineOf(rows.getFirst().segment()), rows.getFirst().flushed());
       }
       require(Uptime.now() < deadline, standby + " or the archive lacks WAL");
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CHECK_MS));

@@ -469,12 +469,11 @@ public final class LocalServer implements AutoCloseable {
     };
   }
 
-  /** An unexpected exception goes to the default handler, which must end the process. */
+  /**
+   * Makes threads whose unexpected exceptions go to the default handler, which must end the
+   * process.
+   */
   private static ThreadFactory threads(String name) {
-    return task -> {
-      Thread thread = new Thread(task, "server-" + name);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return Thread.ofPlatform().name("server-" + name).daemon().factory();
   }
 }

@@ -50,7 +50,7 @@ final class Monitor {
   private static final String END_CALLERS =
       "select pg_terminate_backend(pid) from pg_stat_get_activity(null) where " + IS_CALLER;
 
-  /** They use no view or table: see {@link PollSession}. */
+  /** Prepares the queries of a poll, which use no view or table: see {@link PollSession}. */
   private static final String PREPARE =
       """
       prepare standby as select pg_is_in_recovery() as in_recovery, %1$s as loaded_at,
@@ -223,14 +223,14 @@ final class Monitor {
     }
     try {
       if (!promoted) {
-        StandbyRow row = session.query("execute standby").get(0).as(StandbyRow.class);
+        StandbyRow row = session.query("execute standby").getFirst().as(StandbyRow.class);
         if (row.inRecovery()) {
           return standby(row);
         }
         promoted = true;
         session.query(SqlSession.AUDITED + END_CALLERS);
       }
-      return primary(session.query("execute leader").get(0).as(LeaderRow.class));
+      return primary(session.query("execute leader").getFirst().as(LeaderRow.class));
     } catch (SQLException e) {
       postmaster.refresh();
       if (SqlSession.isLocked(e)) {
@@ -442,7 +442,7 @@ final class Monitor {
           .required()
           .forEach(
               (name, least) -> sql.append(" or current_setting('" + name + "')::int < " + least));
-      return session.query(sql.toString()).get(0).isTrue();
+      return session.query(sql.toString()).getFirst().isTrue();
     } catch (IOException | OperationException e) {
       return false;
     }

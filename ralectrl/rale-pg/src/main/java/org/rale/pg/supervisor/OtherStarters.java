@@ -64,7 +64,7 @@ final class OtherStarters {
 
   private static void requireNone(List<String> problems) throws OperationException {
     if (!problems.isEmpty()) {
-      throw new OperationException(problems.get(0));
+      throw new OperationException(problems.getFirst());
     }
   }
 

@@ -78,7 +78,8 @@ final class ProcessSampler {
     List<Long> receivers = writable ? List.of() : postmaster.titled("walreceiver ");
     Server.Vitals vitals =
         vitals(
-            Objects.requireNonNullElse(configured, ""), receivers.isEmpty() ? 0 : receivers.get(0));
+            Objects.requireNonNullElse(configured, ""),
+            receivers.isEmpty() ? 0 : receivers.getFirst());
     long awaited = writable && cause == Server.Cause.REFUSING ? postmaster.awaitedLsn() : 0;
     return new ServerSample(new Server.Unavailable(vitals, cause, writable, detail, awaited), null);
   }

@@ -170,7 +170,7 @@ final class ReadinessCheck {
     try {
       DiscardingReceiver.rehearse(LocalLogin.of(host));
     } catch (SQLException e) {
-      // Its login falls back on the agent's own, which is tried separately.
+      // The stand-in's login falls back on the agent's own, which is tried separately.
       if (SqlSession.TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
         found.add(
             Problem.of(

@@ -137,7 +137,7 @@ final class ServerCommands {
   private boolean holds(String condition) {
     try {
       return monitor.session().isOpen()
-          && monitor.session().query("select " + condition).get(0).isTrue();
+          && monitor.session().query("select " + condition).getFirst().isTrue();
     } catch (SQLException e) {
       return false;
     }

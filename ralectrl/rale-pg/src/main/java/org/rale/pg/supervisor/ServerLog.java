@@ -30,7 +30,9 @@ final class ServerLog {
   private final Host host;
   private final Path file;
 
-  /** It needs no lock, so that a rotation never delays the poll thread. */
+  /**
+   * The start of the present run. No lock guards it, so a rotation never delays the poll thread.
+   */
   private final AtomicReference<Start> start = new AtomicReference<>(new Start(0, ""));
 
   /**

@@ -144,15 +144,13 @@ final class ServerPoller {
       pollRequest(cluster);
     }
     if (reinit) {
-      warnings.add(
-          0,
+      warnings.addFirst(
           reinitRequest.warning(last.server() instanceof Server.Primary, host.data().isIntact()));
     }
     String notRecovered =
         last.data().role() == Data.Role.HALF_REWOUND ? host.data().whyNotRecovered() : "";
     if (!notRecovered.isEmpty()) {
-      warnings.add(
-          0,
+      warnings.addFirst(
           Problem.of(
               ProblemCode.RESTORE_NOT_UNDONE,
               "could not recover the former database: " + notRecovered,
@@ -160,7 +158,7 @@ final class ServerPoller {
                   + " lacks commits, any restore gives them up"));
     }
     if (!observer.failure().isEmpty()) {
-      warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
+      warnings.addFirst(Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }
     if (sqlMaintenance != null) {
       sqlMaintenance.prepareReport(last.server(), cluster, unlogged);

@@ -185,7 +185,7 @@ final class SessionPriority implements Runnable {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      // Its exit status is 1 whenever a session has just ended.
+      // The exit status of renice is 1 whenever a session has just ended.
       return Processes.await(30_000, 10, () -> !renice.isAlive());
     } catch (IOException | OutOfMemoryError e) {
       if (!warned) {

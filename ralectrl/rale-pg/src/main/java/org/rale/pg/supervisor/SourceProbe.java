@@ -59,7 +59,7 @@ final class SourceProbe {
     return Optional.ofNullable(wanted).filter(each -> interval.due());
   }
 
-  /** It may take many seconds. */
+  /** Tests whether the standby could stream from the primary, which may take many seconds. */
   void run(Address primary) {
     record(primary, obstacle(primary));
   }

@@ -264,7 +264,10 @@ final class SqlMaintenance {
     survey.refresh(cluster);
   }
 
-  /** It needs no session, because a standby may need WAL before it accepts one. */
+  /**
+   * Watches a standby's slot without a session, because a standby may need WAL before it accepts
+   * one.
+   */
   private void watchSlot(Server.Running server, ClusterState cluster) {
     if (server instanceof Server.Unavailable state
         && (state.writable() || state.cause() != Server.Cause.STARTING)) {
@@ -389,9 +392,7 @@ final class SqlMaintenance {
         if (Files.exists(wal.status(failed.text() + ".ready"))) {
           List<String> ready = wal.recentlyReady();
           long waiting =
-              ready.isEmpty()
-                  ? 0
-                  : ready.size() * wal.file(ready.get(ready.size() - 1)).toFile().length();
+              ready.isEmpty() ? 0 : ready.size() * wal.file(ready.getLast()).toFile().length();
           warning =
               Problem.of(
                   ProblemCode.ARCHIVE_FAILING,

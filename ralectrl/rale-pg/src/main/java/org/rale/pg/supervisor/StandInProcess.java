@@ -47,23 +47,20 @@ final class StandInProcess {
     LocalLogin login = LocalLogin.of(host);
     DiscardingReceiver receiver = new DiscardingReceiver(login);
     interim = receiver;
-    Thread thread =
-        new Thread(
-            () -> {
-              receiver.run(() -> background.execute(() -> relieve(receiver, login)));
-              ended.run();
-            },
-            "server-stand-in");
-    thread.setDaemon(true);
+    Runnable receive =
+        () -> {
+          receiver.run(() -> background.execute(() -> relieve(receiver, login)));
+          ended.run();
+        };
     try {
-      thread.start();
+      Thread.ofPlatform().name("server-stand-in").daemon().start(receive);
     } catch (OutOfMemoryError e) {
       stop();
       throw new OperationException("could not start a thread", "raise the limit of tasks");
     }
   }
 
-  /** Also ends the process of an earlier agent. */
+  /** Ends the stand-in, even one that an earlier agent has started. */
   synchronized void stop() {
     if (interim != null) {
       interim.abort();

@@ -97,7 +97,9 @@ final class WarmStandby {
       long end = Math.max(records.end().lsn(), control.minRecoveryPoint());
       Server.Vitals vitals =
           postmaster.vitals(
-              signs.guardSilentMs(), signs.source(), receivers.isEmpty() ? 0 : receivers.get(0));
+              signs.guardSilentMs(),
+              signs.source(),
+              receivers.isEmpty() ? 0 : receivers.getFirst());
       Server.Replay replay =
           restoring ? Server.Replay.RESTORING : complete ? Server.Replay.IDLE : Server.Replay.BUSY;
       return Optional.of(

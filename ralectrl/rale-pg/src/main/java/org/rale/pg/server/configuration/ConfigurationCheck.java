@@ -96,7 +96,7 @@ public final class ConfigurationCheck {
         scratch,
         configuration,
         scratch.host.data().file("postgresql.conf"),
-        Snapshot.accessFiles(scratch.host.data(), configuration).get(0));
+        Snapshot.accessFiles(scratch.host.data(), configuration).getFirst());
   }
 
   /** Tests other files in place of postgresql.conf and pg_hba.conf. */
@@ -266,7 +266,7 @@ public final class ConfigurationCheck {
                 "--set=ON_ERROR_STOP=1"));
     Stream.of(statements).forEach(sql -> command.add("--command=" + sql));
     ProcessBuilder psql = host.process(command);
-    // It gets the agent's password, if there is one, and no other.
+    // psql gets the agent's password, if there is one, and no other.
     Map<String, String> environment = psql.directory(directory.toFile()).environment();
     environment.put("PGPASSWORD", Passfile.password(host.settings()));
     environment.put("PGPASSFILE", directory.resolve("no-passfile").toString());

@@ -231,7 +231,7 @@ public final class ConfigurationKeeper {
 
   /** Returns the path of pg_hba.conf. */
   public Path rulesFile() throws IOException {
-    return Snapshot.accessFiles(data, reader.read().configuration()).get(0);
+    return Snapshot.accessFiles(data, reader.read().configuration()).getFirst();
   }
 
   /** Returns the settings that the files have now. */

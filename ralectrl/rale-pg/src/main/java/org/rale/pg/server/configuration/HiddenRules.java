@@ -38,7 +38,7 @@ public final class HiddenRules {
     if (covering.size() == cases.size()) {
       return Optional.of(
           "the rule %s has no effect, because the earlier rule %s hides it"
-              .formatted(rule, covering.get(0)));
+              .formatted(rule, covering.getFirst()));
     }
     // A rejection or a narrower rule that comes first is an intended exception, and so are the
     // standbys.

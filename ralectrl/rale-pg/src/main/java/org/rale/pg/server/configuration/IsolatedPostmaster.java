@@ -72,7 +72,7 @@ public final class IsolatedPostmaster implements AutoCloseable {
   private boolean isReady() {
     List<String> lines =
         Disk.read(directory.resolve("postmaster.pid")).lines().map(String::strip).toList();
-    return lines.contains("ready") && lines.get(0).equals(Long.toString(process.pid()));
+    return lines.contains("ready") && lines.getFirst().equals(Long.toString(process.pid()));
   }
 
   /** Returns whether the postmaster has exited, or the runner was canceled. */

@@ -25,7 +25,7 @@ import org.rale.pg.managers.ServerConfiguration;
 final class Proposal implements AutoCloseable {
   private static final String NO_START = "PostgreSQL would not start: ";
 
-  /** It only adds to an explanation, so another language does no harm. */
+  /** A match only adds to an explanation, so another language does no harm. */
   private static final Pattern UNKNOWN_NAME =
       Pattern.compile("unrecognized configuration parameter \"([^\"]+)\"");
 

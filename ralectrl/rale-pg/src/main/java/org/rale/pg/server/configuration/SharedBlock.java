@@ -2,7 +2,6 @@ package org.rale.pg.server.configuration;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -30,11 +29,11 @@ public final class SharedBlock {
 
   /** How a version relates to the one in the files. */
   public enum Succession {
-    /** It is the same or a later one, or the files have none. */
+    /** The version is the same or a later one, or the files have none. */
     FOLLOWS,
-    /** It was made earlier, as when the store was restored from a backup. */
+    /** The version was made earlier, as when the store was restored from a backup. */
     OUTDATED,
-    /** It was made later, but in a store that had lost the one in the files. */
+    /** The version was made later, but in a store that had lost the one in the files. */
     UNRELATED
   }
 
@@ -129,13 +128,11 @@ public final class SharedBlock {
 
   private static String keptAbove(String file, SharedConfiguration shared, String replicationUser) {
     List<AccessRule> block = AccessRule.in(latin1(String.join("\n", shared.rules())));
-    List<AccessRule> backwards = new ArrayList<>(AccessRule.in(file));
-    Collections.reverse(backwards);
     // The block does not say where these belong, so what has restricted them stays before them.
     List<AccessRule> unplaced = new ArrayList<>();
     List<AccessRule> forReplication = new ArrayList<>();
     StringBuilder kept = new StringBuilder();
-    for (AccessRule rule : backwards) {
+    for (AccessRule rule : AccessRule.in(file).reversed()) {
       List<AccessRule> before = block.stream().takeWhile(each -> !each.isSameAs(rule)).toList();
       boolean isShared = before.size() < block.size();
       boolean replicates = rule.isForReplication(replicationUser);

@@ -439,7 +439,7 @@ public final class SharedFiles {
         String before =
             session
                 .change("select " + Configuration.LOADED_AT + ", pg_reload_conf()")
-                .get(0)
+                .getFirst()
                 .text();
         if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
           return failure("PostgreSQL has not reloaded its files");

@@ -29,7 +29,7 @@ record StartFiles(Map<Path, FileStamp> stamps) {
   private static final int MAX_FILES = 1000;
   private static final int PG_CONFIG_SECONDS = 5;
 
-  /** They change when the system's libraries or locales are installed or removed. */
+  /** Files that change when the system's libraries or locales are installed or removed. */
   private static final List<Path> OF_SYSTEM =
       List.of(Path.of("/etc/ld.so.cache"), Path.of("/usr/lib/locale/locale-archive"));
 

@@ -71,7 +71,8 @@ final class LinkedFiles {
    */
   void release(Path location) throws IOException {
     if (data.isOverwritten() && isLinked(location)) {
-      // It was not empty when it was claimed, and may have a tablespace of another version.
+      // The location was not empty when it was claimed, and may have a tablespace of another
+      // version.
       clear(location, entry -> DataLayout.isTablespace(entry, ownVersion));
     } else if (Files.isDirectory(location) && !isLinked(location)) {
       clear(location, entry -> DataLayout.isWalEntry(entry) || DataLayout.isTablespace(entry));
@@ -84,7 +85,7 @@ final class LinkedFiles {
       try {
         Disk.deleteEntry(location);
       } catch (IOException e) {
-        // It has other files, or is a mount point.
+        // The location has other files, or is a mount point.
       }
     }
   }

@@ -54,7 +54,7 @@ public final class DirectoryLocks {
    */
   public void appoint(long pid, boolean syncObeyed) {
     writeSyncNote(pid, syncObeyed);
-    sign(held.get(held.size() - 1), pid);
+    sign(held.getLast(), pid);
   }
 
   /**

@@ -91,7 +91,7 @@ public final class PgBouncers {
   private final Executor background;
   private final Supplier<ClusterState> cluster;
 
-  /** They are resumed even if a reload has removed them from the setting. */
+  /** The paused poolers, which are resumed even if a reload has removed them from the setting. */
   private final Map<Address, Pause> paused = new ConcurrentHashMap<>();
 
   /** Where single databases were paused with success, which a pause of the whole would prevent. */
@@ -192,7 +192,7 @@ public final class PgBouncers {
       Set<String> databases = toPause(survey, backends);
       List<String> obstacles = survey.backendsOf(databases, busy);
       if (!obstacles.isEmpty()) {
-        String reason = "process " + obstacles.get(0) + " is in a long transaction";
+        String reason = "process " + obstacles.getFirst() + " is in a long transaction";
         throw new OperationException(describe("pause", survey.pooler(), reason));
       }
       plans.put(survey, databases);
@@ -245,7 +245,7 @@ public final class PgBouncers {
                       + " the machine is overloaded")) {
         // A refusal of the first PAUSE is no sign that the transactions have ended.
         requireAccepted(whole && found > 0 ? List.of() : replies);
-        boolean ran = whole ? replies.get(0).accepted() : shows(replies.get(0), plan, "0");
+        boolean ran = whole ? replies.getFirst().accepted() : shows(replies.getFirst(), plan, "0");
         found += ran ? 1 : 0;
         confirmed = ran ? 0 : confirmed + 1;
         if (found > 1) {
@@ -279,7 +279,7 @@ public final class PgBouncers {
     return new AgentInput.PoolersAnswered(problem, /* mayBePaused= */ !problem.isEmpty());
   }
 
-  /** It ends whatever any agent may have paused for this cluster. */
+  /** Resumes whatever any agent may have paused in a pooler for this cluster. */
   private void resume(Address pooler) throws OperationException {
     PoolerSurvey survey = survey(pooler);
     Pause own = paused.getOrDefault(pooler, new Pause(Set.of(), false));
@@ -304,7 +304,7 @@ public final class PgBouncers {
           console(pooler).visit(connections, commands, ANSWER_MS, notAfter, "it timed out")) {
         List<Reply> resumes = replies.subList(0, replies.size() - 1);
         if (shows(replies.get(resumes.size()), plan, "1")) {
-          throw new OperationException("a database stays paused: " + resumes.get(0).error());
+          throw new OperationException("a database stays paused: " + resumes.getFirst().error());
         }
         boolean ran = resumes.stream().anyMatch(Reply::accepted);
         found += ran ? 1 : 0;
@@ -327,7 +327,7 @@ public final class PgBouncers {
         ask(pooler, List.of("SHOW CONFIG", DATABASES, "SHOW SERVERS", "SHOW POOLS"));
     Map<String, String> settings = new HashMap<>();
     replies
-        .get(0)
+        .getFirst()
         .rows()
         .forEach(row -> settings.put(row.getOrDefault("key", ""), row.getOrDefault("value", "")));
     return new PoolerSurvey(
@@ -338,7 +338,7 @@ public final class PgBouncers {
     List<Reply> replies =
         console(pooler)
             .visit(1, commands, ANSWER_MS, Uptime.now() + ANSWER_MS, "it timed out")
-            .get(0);
+            .getFirst();
     requireAccepted(replies);
     return replies;
   }

@@ -138,8 +138,8 @@ record PoolerConsole(Host host, Address address, Executor background) {
     List<Map<String, String>> rows = new ArrayList<>();
     for (String[] values : table.subList(Math.min(1, table.size()), table.size())) {
       Map<String, String> row = new HashMap<>();
-      for (int column = 0; column < Math.min(values.length, table.get(0).length); column++) {
-        row.put(table.get(0)[column], values[column]);
+      for (int column = 0; column < Math.min(values.length, table.getFirst().length); column++) {
+        row.put(table.getFirst()[column], values[column]);
       }
       rows.add(row);
     }

@@ -121,7 +121,7 @@ public final class Reload {
     problems.addAll(Logins.toPeers(host, cluster).values());
     return problems.isEmpty()
         ? outcome.answer(agent)
-        : failure(agent, Answer.Outcome.INVALID_CONFIGURATION, problems.get(0));
+        : failure(agent, Answer.Outcome.INVALID_CONFIGURATION, problems.getFirst());
   }
 
   /** Returns whether {@code rale-pg reload} has asked for it, rather than a signal. */

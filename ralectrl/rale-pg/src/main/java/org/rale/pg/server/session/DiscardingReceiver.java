@@ -124,7 +124,7 @@ public final class DiscardingReceiver {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
-      // It is closed already.
+      // The connection is closed already.
     }
   }
 }

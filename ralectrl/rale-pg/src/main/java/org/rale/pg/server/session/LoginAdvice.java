@@ -64,7 +64,7 @@ final class LoginAdvice {
       return "check the replication_*_file settings here, and the ssl_*_file settings there";
     } else if (!rejected) {
       return "check that server and the network";
-    } else if (output.get(0).contains("pg_hba.conf")) {
+    } else if (output.getFirst().contains("pg_hba.conf")) {
       // A further line would be about libpq's second attempt, without TLS.
       return "add a line for %s to pg_hba.conf there, or remove an earlier one that rejects it"
           .formatted(

@@ -28,7 +28,7 @@ public record ResultRow(List<String> names, List<String> values) {
   }
 
   public String text() {
-    return values.get(0);
+    return values.getFirst();
   }
 
   public long number(String column) {
@@ -36,7 +36,7 @@ public record ResultRow(List<String> names, List<String> values) {
   }
 
   public long number() {
-    return number(names.get(0));
+    return number(names.getFirst());
   }
 
   public boolean isTrue(String column) {
@@ -44,7 +44,7 @@ public record ResultRow(List<String> names, List<String> values) {
   }
 
   public boolean isTrue() {
-    return isTrue(names.get(0));
+    return isTrue(names.getFirst());
   }
 
   /**

@@ -90,7 +90,7 @@ public final class Source {
     return otherSite;
   }
 
-  /** Returns whether clone_command makes a copy of this server. It knows only this site. */
+  /** Returns whether clone_command, which knows only this site, makes a copy of this server. */
   public boolean isClonedByCommand() {
     return !otherSite && !host.settings().cloneCommand().isEmpty();
   }
@@ -220,8 +220,7 @@ public final class Source {
     }
     List<String> segments = listSegments("pg_wal");
     long next = facts.wal().end().timeline();
-    for (int index = forks.size() - 1; index >= 0; index--) {
-      Position fork = forks.get(index);
+    for (Position fork : forks.reversed()) {
       if (fork.lsn() % facts.segmentSize() != 0
           && !segments.contains(WalDirectory.segmentAt(next, fork.lsn(), facts.segmentSize()))) {
         return Math.max(facts.oldest(), fork.lsn());
@@ -378,7 +377,7 @@ public final class Source {
         if (!lost.isEmpty()) {
           throw new OperationException(
               "the primary lacks the files of tablespace %s, which this server has in %s"
-                  .formatted(lost.get(0), Disk.real(link)),
+                  .formatted(lost.getFirst(), Disk.real(link)),
               "restore or drop it on the primary");
         }
       }
@@ -469,7 +468,7 @@ public final class Source {
     if (values.size() != 1) {
       throw unexpected();
     }
-    return values.get(0);
+    return values.getFirst();
   }
 
   /** Returns an expression for each row of a query, given from its FROM clause on. */

@@ -166,7 +166,7 @@ public final class SqlSession implements AutoCloseable {
     if (rows.size() != 1) {
       throw new SQLException("a query returned " + rows.size() + " rows instead of one");
     }
-    return rows.get(0);
+    return rows.getFirst();
   }
 
   /** Sets how long to wait for each answer. */
@@ -179,7 +179,7 @@ public final class SqlSession implements AutoCloseable {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
-      // It is closed already.
+      // The connection is closed already.
     }
   }
 

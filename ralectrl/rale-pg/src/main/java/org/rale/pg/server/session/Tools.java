@@ -45,7 +45,7 @@ public record Tools(Host host, Runner runner) {
     Runner.Output output = run(process(command));
     if (!output.succeeded()) {
       throw new OperationException(
-          Disk.name(Path.of(command.get(0))) + " failed: " + output.error());
+          Disk.name(Path.of(command.getFirst())) + " failed: " + output.error());
     }
     return output.lines();
   }

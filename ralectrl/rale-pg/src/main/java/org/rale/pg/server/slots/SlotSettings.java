@@ -56,7 +56,8 @@ public final class SlotSettings {
   private boolean avoided;
 
   /**
-   * It doubles with each attempt, or a receiver that is slow to connect would never get its slot.
+   * This wait doubles with each attempt, or a receiver that is slow to connect would never get its
+   * slot.
    */
   private long blockedMs = BLOCKED_MS;
 
