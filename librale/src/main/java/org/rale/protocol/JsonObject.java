@@ -81,7 +81,7 @@ public record JsonObject(Map<String, Object> members) {
     String digits = numeral(name);
     try {
       return Long.parseLong(digits);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw new MalformedException("a reply whose '" + name + "' is " + digits);
     }
   }
@@ -116,7 +116,7 @@ public record JsonObject(Map<String, Object> members) {
     }
     try {
       return Bytes.wrap(Base64.getDecoder().decode(text(base64)));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       throw new MalformedException("a reply whose '" + base64 + "' is not valid base64");
     }
   }

@@ -153,7 +153,7 @@ final class JsonReplies {
   }
 
   private static void nested(JsonLine line, @Nullable Request request, Response.NestedTxn txn) {
-    StepResult result = txn.result().results().get(0);
+    StepResult result = txn.result().results().getFirst();
     if (result instanceof StepResult.Deleted deleted
         && request instanceof Request.Change change
         && change.command() instanceof StoreCommand.NestedTxn asked) {
@@ -161,7 +161,7 @@ final class JsonReplies {
       line.field("deleted", deleted.count()).field("revision", txn.revision());
     } else if (result instanceof StepResult.Found found
         && request instanceof Request.Read read
-        && read.txn().then().get(0) instanceof Step.Read step
+        && read.txn().then().getFirst() instanceof Step.Read step
         && step.extent() != Step.Extent.PAGE) {
       // The list comes last, so that a client can continue from wherever its connection breaks.
       line.field("count", found.count()).field("revision", txn.revision());
@@ -180,7 +180,7 @@ final class JsonReplies {
    * uses them, too.
    */
   static void range(JsonLine line, Response.NestedTxn read) {
-    if (!(read.result().results().get(0) instanceof StepResult.Found found)) {
+    if (!(read.result().results().getFirst() instanceof StepResult.Found found)) {
       throw new IllegalStateException("no JSON for " + read);
     }
     line.name("items").array(found.items(), JsonReplies::item);

@@ -384,7 +384,7 @@ final class JsonRequests {
   private static Bytes decoded(JsonMember member, String encoded) throws RefusedException {
     try {
       return Bytes.wrap(Base64.getDecoder().decode(encoded));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       throw badRequest(
           "'" + member.jsonName() + "' is not valid base64",
           "use the alphabet of RFC 4648, section 4");

@@ -113,7 +113,7 @@ final class JsonTransactions {
               : "the condition compares more than one field",
           "specify one of revision, created_revision, version, value, value_base64, exists");
     }
-    JsonMember what = compared.get(0);
+    JsonMember what = compared.getFirst();
     Relation relation = relation(element);
     Target target =
         what == JsonMember.VALUE_BASE64

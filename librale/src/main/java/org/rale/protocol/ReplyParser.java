@@ -81,7 +81,7 @@ public final class ReplyParser {
     ByteBuffer data;
     try {
       data = Base64.getDecoder().decode(ByteBuffer.wrap(line, from, to - from));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       // Escapes, further members, or damage.
       return tree.object(line);
     }
@@ -333,7 +333,7 @@ public final class ReplyParser {
           (int) fields.number("keys"),
           fields.number("bytes"),
           fields.bytes("meta"));
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw new MalformedException("a reply whose 'cluster_id' is " + Arguments.shown(clusterId));
     }
   }

@@ -192,7 +192,7 @@ public final class RequestWriter {
 
   /** Writes one right, or the rights to read and to write the same prefix. */
   private static void rights(JsonLine line, List<AccessRight> rights) {
-    AccessRight first = rights.get(0);
+    AccessRight first = rights.getFirst();
     if (!first.isOnPrefix()) {
       throw new IllegalArgumentException("not a client request: a right on " + first.range());
     }
@@ -203,7 +203,7 @@ public final class RequestWriter {
   private static void range(JsonLine line, Request.Read request) {
     List<Step> steps = request.txn().then();
     if (steps.size() != 1
-        || !(steps.get(0) instanceof Step.Read read)
+        || !(steps.getFirst() instanceof Step.Read read)
         || !request.txn().compares().isEmpty()) {
       throw new IllegalArgumentException("not a client request: " + request);
     }
@@ -264,7 +264,7 @@ public final class RequestWriter {
   static Bytes deletedPrefix(Step.Branch txn) {
     if (txn.compares().isEmpty()
         && txn.then().size() == 1
-        && txn.then().get(0) instanceof Step.Delete delete
+        && txn.then().getFirst() instanceof Step.Delete delete
         && delete.range().equals(KeyRange.startingWith(delete.range().from()))) {
       return delete.range().from();
     }

@@ -6,9 +6,9 @@ import java.util.Map;
  * How a node lets further machines into its cluster. Hints must not advise a way that it refuses.
  */
 public enum Enrollment {
-  /** It serves TOKEN and JOIN. */
+  /** The node serves TOKEN and JOIN. */
   BY_TOKEN,
-  /** It is configured to, but the authority's key is missing or unusable. */
+  /** The node is configured for tokens, but the authority's key is missing or unusable. */
   KEY_NEEDED,
   /** The administrator configures a node, and runs ADD. */
   BY_HAND;

@@ -97,7 +97,7 @@ public final class Ralectrl {
       requireText(words);
       return Invocation.of(before, null, ParsedArguments.NONE);
     }
-    String name = rest.get(0);
+    String name = rest.getFirst();
     Subcommand command = Catalog.find(name);
     requireText(words.subList(0, words.size() - (command == null ? 0 : command.passesOn(rest))));
     if (command == null) {
@@ -182,7 +182,7 @@ public final class Ralectrl {
   private int failed(Failure failure, Format format) {
     try {
       new Output(out, err, format).failure(failure);
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The message can't be printed, so only the exit code reports the failure.
     }
     return failure.exitCode();

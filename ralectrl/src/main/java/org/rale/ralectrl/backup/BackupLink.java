@@ -40,7 +40,7 @@ final class BackupLink {
   private static boolean isBackup(Path file) throws IOException {
     try (ClusterDbFile existing = ClusterDbFile.open(file)) {
       return existing.isBackup();
-    } catch (ClusterDbException e) {
+    } catch (ClusterDbException _) {
       return false;
     }
   }

@@ -58,7 +58,7 @@ public final class FileDestination implements Destination {
       // This also protects damaged files, which an operator may want to repair, and those of a
       // newer release.
       return e.kind() != ClusterDbException.Kind.NOT_OURS;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return Files.exists(file);
     }
   }
@@ -90,7 +90,7 @@ public final class FileDestination implements Destination {
   private void deletePartial() {
     try {
       Files.deleteIfExists(BackupFile.partial(file));
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The next BACKUP to the same file replaces it.
       return;
     }

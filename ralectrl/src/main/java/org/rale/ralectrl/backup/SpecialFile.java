@@ -49,7 +49,7 @@ public final class SpecialFile implements Destination {
     Map<String, Object> facts;
     try {
       facts = Files.readAttributes(file, "unix:mode,rdev,size");
-    } catch (IOException e) {
+    } catch (IOException _) {
       if (isDescriptor(file)) {
         throw refusal(file, "is not an open descriptor");
       }
@@ -90,7 +90,7 @@ public final class SpecialFile implements Destination {
         step = directory.resolve(Files.readSymbolicLink(step));
       }
       return false;
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The last step was no link.
       return false;
     }
@@ -104,7 +104,7 @@ public final class SpecialFile implements Destination {
   public boolean isStandardOutput() {
     try {
       return Files.isSameFile(file, Path.of("/proc/self/fd/1"));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -114,7 +114,7 @@ public final class Bench {
       throws Failure, IOException {
     int keys = left.cardinality();
     KeySweep pass = new KeySweep(step, settings, left);
-    int outstanding = Math.max(1, Math.min(PASS_OUTSTANDING, PASS_BYTES / settings.valueBytes()));
+    int outstanding = Math.clamp(PASS_BYTES / settings.valueBytes(), 1, PASS_OUTSTANDING);
     Lane lane = lane(outstanding, pass, stopped::get);
     lane.connect();
     try (Drivers drivers = new Drivers(List.of(lane))) {
@@ -173,7 +173,7 @@ public final class Bench {
       return new BenchReport(
           settings,
           servers,
-          lanes.get(0).server(),
+          lanes.getFirst().server(),
           seconds,
           interrupted,
           tally.latencies(),

@@ -195,7 +195,7 @@ final class Lane {
     if (open != null) {
       try {
         open.data().close();
-      } catch (IOException ignored) {
+      } catch (IOException _) {
         // The channel is not used any more.
       }
     }

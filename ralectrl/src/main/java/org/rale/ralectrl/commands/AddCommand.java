@@ -130,7 +130,7 @@ final class AddCommand implements Subcommand {
                   "If it has only moved, run on its machine instead: ralectrl MOVE --address "
                       + add.host()))
           : refusal;
-    } catch (Failure e) {
+    } catch (Failure _) {
       return refusal;
     }
   }

@@ -56,7 +56,7 @@ final class BackupCommand implements Subcommand {
       throw CommandValues.usageError(
           "BACKUP", "expected 1 FILE, got " + arguments.positions().size());
     }
-    Path file = ValueParser.path("FILE", arguments.positions().get(0));
+    Path file = ValueParser.path("FILE", arguments.positions().getFirst());
     Destination destination = destination(file, arguments.has(FORCE), context.output());
     List<ServerAddress> servers = context.servers();
     Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT);

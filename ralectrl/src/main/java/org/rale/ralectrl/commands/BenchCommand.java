@@ -82,7 +82,7 @@ final class BenchCommand implements Subcommand {
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String word =
         CommandValues.of("BENCH", arguments.positions(), new CommandValues.Value("OPERATION", null))
-            .get(0)
+            .getFirst()
             .toLowerCase(Locale.ROOT);
     BenchSettings settings =
         settings(word, arguments, context.timeout(CommandContext.REQUEST_TIMEOUT));

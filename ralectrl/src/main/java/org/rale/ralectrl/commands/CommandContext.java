@@ -142,7 +142,7 @@ public record CommandContext(
     List<ServerAddress> servers = chooseServers();
     NodeIdentity expected = expectedNode();
     if (expected != null) {
-      expected.requireAt(servers.get(0), access, timeout(REQUEST_TIMEOUT));
+      expected.requireAt(servers.getFirst(), access, timeout(REQUEST_TIMEOUT));
     }
     return servers;
   }
@@ -156,7 +156,7 @@ public record CommandContext(
   /** A control socket ignores a login, so it is avoided if the user has given one. */
   private List<ServerAddress> chooseServers() throws Failure {
     List<ServerAddress> servers = ServerSelection.servers(options, environment);
-    if (servers.size() > 1 || !(servers.get(0) instanceof ServerAddress.Unix)) {
+    if (servers.size() > 1 || !(servers.getFirst() instanceof ServerAddress.Unix)) {
       return servers;
     }
     Path node = null;
@@ -245,7 +245,7 @@ public record CommandContext(
       ServerReply reply =
           new ClusterClient(List.of(server), access, each).ask(new Request.Status());
       return reply.as(Response.StatusReport.class).number("cluster_size") > 0;
-    } catch (Failure e) {
+    } catch (Failure _) {
       return false;
     }
   }

@@ -85,7 +85,7 @@ final class Credentials implements ConnectionSecurity {
   private static boolean isSameFile(@Nullable Path one, @Nullable Path other) {
     try {
       return one != null && other != null && Files.isSameFile(one, other);
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -146,7 +146,7 @@ final class Credentials implements ConnectionSecurity {
     File file = options.nodeFile(environment);
     try {
       return file == null ? null : ConfigFile.read(file.toPath(), environment);
-    } catch (Failure e) {
+    } catch (Failure _) {
       // raled reports errors in its configuration. Here the file is only one of several sources.
       return null;
     }
@@ -178,7 +178,7 @@ final class Credentials implements ConnectionSecurity {
   private static boolean isPrivate(Path key) {
     try {
       return PrivateFile.remedy(key).isEmpty();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

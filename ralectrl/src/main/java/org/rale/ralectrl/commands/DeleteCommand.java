@@ -64,7 +64,7 @@ final class DeleteCommand implements Subcommand {
     }
     String text =
         CommandValues.of("DELETE", arguments.positions(), new CommandValues.Value(KEY, arguments))
-            .get(0);
+            .getFirst();
     context.show(
         new Request.Change(new StoreCommand.Delete(Origin.NONE, KeyArguments.key(text))),
         Response.Deleted.class,
@@ -89,7 +89,7 @@ final class DeleteCommand implements Subcommand {
         delete(prefix, client),
         Response.NestedTxn.class,
         reply -> {
-          StepResult.Deleted deleted = (StepResult.Deleted) reply.result().results().get(0);
+          StepResult.Deleted deleted = (StepResult.Deleted) reply.result().results().getFirst();
           context.output().line("deleted " + deleted.count());
         });
   }

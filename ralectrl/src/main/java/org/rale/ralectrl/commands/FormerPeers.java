@@ -39,7 +39,7 @@ final class FormerPeers {
       socket.setSoTimeout((int) WAIT.toMillis());
       socket.accept().close();
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Nobody has called, or the machine no longer has that address.
       return false;
     }

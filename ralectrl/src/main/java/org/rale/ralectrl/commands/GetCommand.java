@@ -38,7 +38,7 @@ final class GetCommand implements Subcommand {
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String text =
         CommandValues.of("GET", arguments.positions(), new CommandValues.Value(KEY, arguments))
-            .get(0);
+            .getFirst();
     context.show(
         new Request.Get(
             KeyArguments.key(text),

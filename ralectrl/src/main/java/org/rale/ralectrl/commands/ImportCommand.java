@@ -60,7 +60,7 @@ final class ImportCommand implements Subcommand {
     InstalledFiles.pin();
     List<ServerAddress> servers = context.servers();
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
-    try (ExportFile file = open(arguments.positions().get(0), context);
+    try (ExportFile file = open(arguments.positions().getFirst(), context);
         RangePages pages = new RangePages(servers, context.access(), timeout);
         KeptConnection kept = new KeptConnection();
         SignalHandlers signals = new SignalHandlers()) {

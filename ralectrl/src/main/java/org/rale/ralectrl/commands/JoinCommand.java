@@ -111,7 +111,7 @@ final class JoinCommand implements Subcommand {
       output.hint(
           "To finish, run on this machine: " + StoreNodes.joinCommand("TOKEN", options.toString()));
       output.hint("TOKEN is the same token, or a new one from ralectrl TOKEN on any member.");
-    } catch (IOException e) {
+    } catch (IOException _) {
       // After SIGHUP, there is no terminal to write to.
     }
   }
@@ -133,7 +133,7 @@ final class JoinCommand implements Subcommand {
               .orElse("");
     }
     if (!problems.isEmpty()) {
-      throw ConfigFile.invalid(problems.get(0));
+      throw ConfigFile.invalid(problems.getFirst());
     }
     try {
       // A terminal or a mail may have wrapped the word, or the whole command was copied.
@@ -213,7 +213,7 @@ final class JoinCommand implements Subcommand {
     try {
       output.warning("interrupted; this node has joined, but the former keys may still be valid");
       output.hint("To finish, run: ralectrl ROTATE" + setup.configOption());
-    } catch (IOException e) {
+    } catch (IOException _) {
       // After SIGHUP, there is no terminal to write to.
     }
   }

@@ -37,7 +37,7 @@ final class Launcher {
         if (Files.isRegularFile(candidate) && Files.isExecutable(candidate)) {
           return candidate;
         }
-      } catch (InvalidPathException ignored) {
+      } catch (InvalidPathException _) {
         // There can be no file with an invalid path.
       }
     }

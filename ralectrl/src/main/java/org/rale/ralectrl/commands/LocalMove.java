@@ -226,8 +226,8 @@ final class LocalMove {
         if (isOfSetup(settings)) {
           agents.add(path);
         }
-      } catch (Failure ignored) {
-        // It is the file of another program, such as raled.conf.
+      } catch (Failure _) {
+        // The file belongs to another program, such as raled.conf.
       }
     }
     return agents;

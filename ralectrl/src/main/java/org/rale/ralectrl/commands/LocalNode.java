@@ -121,7 +121,7 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
     }
     try {
       return !ProcessStatus.read(pid).zombie();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The next call tries again.
       return true;
     }
@@ -139,7 +139,7 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
   static void pause() throws Failure {
     try {
       Thread.sleep(PAUSE_MS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw Failure.of(
           ExitCode.FAILED, ErrorCode.INTERNAL, "interrupted while waiting", List.of(), null);

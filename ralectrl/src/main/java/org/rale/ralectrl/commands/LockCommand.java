@@ -78,7 +78,7 @@ final class LockCommand implements Subcommand {
             access(plan, context.access()),
             context.timeout(CommandContext.REQUEST_TIMEOUT));
     try {
-      requireExecutable(plan.command().get(0), context.environment());
+      requireExecutable(plan.command().getFirst(), context.environment());
       exitCode = new LockedRun(plan, client, context.output()).run();
     } catch (Failure e) {
       if (e.exitCode() >= ExitCode.LOCK_IS_HELD) {
@@ -123,7 +123,7 @@ final class LockCommand implements Subcommand {
     if (after == 0) {
       throw CommandValues.usageError("LOCK", "COMMAND is missing after --");
     }
-    String name = ValueParser.notEmpty("NAME", arguments.positions().get(0));
+    String name = ValueParser.notEmpty("NAME", arguments.positions().getFirst());
     KeyArguments.key(LockedRun.PREFIX + name);
     String ttl = arguments.text(TTL);
     String wait = arguments.text(WAIT);
@@ -165,7 +165,7 @@ final class LockCommand implements Subcommand {
     for (String directory : directories) {
       try {
         candidates.add(Path.of(directory, command));
-      } catch (InvalidPathException ignored) {
+      } catch (InvalidPathException _) {
         // There can be no file with an invalid path.
       }
     }

@@ -57,7 +57,7 @@ final class Members {
           "%d members are named %s".formatted(found.size(), name),
           "Specify the ID of one: " + describe(found) + ".");
     }
-    return found.get(0);
+    return found.getFirst();
   }
 
   private static String describe(List<NodeInfo> nodes) {

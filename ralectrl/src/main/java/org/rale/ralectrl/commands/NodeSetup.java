@@ -234,7 +234,7 @@ record NodeSetup(
       configure(node);
     }
     if (!Certificates.isValidAt(
-        TlsContext.certificates(machine.tls("node.crt")).get(0), Instant.now())) {
+        TlsContext.certificates(machine.tls("node.crt")).getFirst(), Instant.now())) {
       // The clock has been corrected since the last attempt.
       stop();
       machine.issueCertificate(configured().name(), configured().address());

@@ -35,7 +35,7 @@ final class RecordedMembers {
                 member -> others.add(new ServerAddress.Tcp(member.host(), member.dstorePort())));
         return Optional.of(others);
       }
-    } catch (IOException | ClusterDbException ignored) {
+    } catch (IOException | ClusterDbException _) {
       // The caller has other ways, or reports that it knows no member.
     }
     return Optional.empty();

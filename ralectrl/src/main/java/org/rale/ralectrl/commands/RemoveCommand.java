@@ -37,7 +37,7 @@ final class RemoveCommand implements Subcommand {
     String id =
         CommandValues.of(
                 "REMOVE", arguments.positions(), new CommandValues.Value(NODE_ID, arguments))
-            .get(0);
+            .getFirst();
     List<ServerAddress> servers = context.servers();
     Request.Remove request;
     if (!arguments.has(NODE_ID) && Members.isName(id)) {
@@ -70,7 +70,7 @@ final class RemoveCommand implements Subcommand {
           Members.list(context, servers, LIST_TIMEOUT).stream()
               .filter(node -> node.id() != removed && !node.role().equals("learner"))
               .count();
-    } catch (Failure e) {
+    } catch (Failure _) {
       // The removal has succeeded regardless.
       return;
     }

@@ -34,7 +34,7 @@ final class RemovedNode {
     Map<String, String> own;
     try {
       own = status(servers, timeout, context);
-    } catch (Failure e) {
+    } catch (Failure _) {
       return Optional.empty();
     }
     if (!"removed".equals(own.get("state")) || !Integer.toString(id).equals(own.get("node_id"))) {

@@ -62,13 +62,13 @@ final class RotateCommand implements Subcommand {
   private static boolean managesKeys(
       CommandContext context, List<ServerAddress> servers, ConnectionSecurity access) {
     try {
-      return (servers.get(0) instanceof ServerAddress.Unix || access.tls() != null)
+      return (servers.getFirst() instanceof ServerAddress.Unix || access.tls() != null)
           && new ClusterClient(servers, access, context.timeout(CommandContext.REQUEST_TIMEOUT))
                   .ask(new Request.Status())
                   .as(Response.StatusReport.class)
                   .text("cluster_keys")
               != null;
-    } catch (Failure e) {
+    } catch (Failure _) {
       // The leader rotates later if that is due.
       return false;
     }

@@ -169,7 +169,7 @@ record SetupOptions(ParsedArguments arguments) {
       return address(given);
     }
     if (candidates.size() == 1) {
-      return candidates.get(0);
+      return candidates.getFirst();
     }
     String found =
         candidates.isEmpty()

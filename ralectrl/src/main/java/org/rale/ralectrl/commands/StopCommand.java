@@ -40,7 +40,7 @@ final class StopCommand implements Subcommand {
   private static LocalNode find(CommandContext context, Deadline deadline) throws Failure {
     if (context.options().config() != null || context.options().socket() != null) {
       ServerAddress socket =
-          ServerSelection.servers(context.options(), context.environment()).get(0);
+          ServerSelection.servers(context.options(), context.environment()).getFirst();
       return LocalNode.find((ServerAddress.Unix) socket, context.expectedNode(), deadline);
     }
     Path found = DefaultNode.find(context.environment()).configuration();

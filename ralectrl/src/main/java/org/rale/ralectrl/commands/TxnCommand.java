@@ -45,7 +45,7 @@ final class TxnCommand implements Subcommand {
       throw CommandValues.usageError(
           "TXN", "expected 1 DOCUMENT, got " + arguments.positions().size());
     }
-    Request.Change request = TxnDocument.read(arguments.positions().get(0), context.input());
+    Request.Change request = TxnDocument.read(arguments.positions().getFirst(), context.input());
     ServerReply reply =
         new ClusterClient(
                 context.servers(),

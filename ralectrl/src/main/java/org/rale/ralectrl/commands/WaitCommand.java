@@ -71,7 +71,7 @@ final class WaitCommand implements Subcommand {
     ClusterClient client = new ClusterClient(context.servers(), context.access(), timeout);
     while (true) {
       try {
-        long requestMs = Math.max(1, Math.min(REQUEST_MS, end.leftMs()));
+        long requestMs = Math.clamp(end.leftMs(), 1, REQUEST_MS);
         return client.ask(request, Duration.ofMillis(requestMs));
       } catch (Failure e) {
         if (!isTemporary(e) || end.leftMs() <= PAUSE_MS) {
@@ -93,7 +93,7 @@ final class WaitCommand implements Subcommand {
   private static void pause() {
     try {
       Thread.sleep(PAUSE_MS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

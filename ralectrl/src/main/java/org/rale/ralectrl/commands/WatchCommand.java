@@ -133,7 +133,7 @@ final class WatchCommand implements Subcommand {
       throw CommandValues.usageError(
           "WATCH", "--from does not apply to a command, which begins with the present value");
     }
-    LockCommand.requireExecutable(command.get(0), context.environment());
+    LockCommand.requireExecutable(command.getFirst(), context.environment());
     Outage outage = context.outage();
     Duration timeout = context.timeout(CommandContext.REQUEST_TIMEOUT);
     try (KeyValues values =

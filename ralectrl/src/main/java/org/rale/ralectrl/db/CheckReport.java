@@ -92,10 +92,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
             ? "no entries"
             : "entries %d to %d, of terms %d to %d"
                 .formatted(
-                    index + 1,
-                    held.lastIndex(),
-                    log.get(0).term(),
-                    log.get(log.size() - 1).term()));
+                    index + 1, held.lastIndex(), log.getFirst().term(), log.getLast().term()));
     field(
         text,
         "membership",
@@ -192,8 +189,8 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
     if (!log.isEmpty()) {
       line.field("first_index", index + 1)
           .field("last_index", held.lastIndex())
-          .field("first_term", log.get(0).term())
-          .field("last_term", log.get(log.size() - 1).term());
+          .field("first_term", log.getFirst().term())
+          .field("last_term", log.getLast().term());
     }
     line.close('}');
     line.name("membership").open('{').field("index", held.membershipIndex());

@@ -130,7 +130,7 @@ public final class Inspector {
       return file.survey(applyLog);
     } catch (IOException e) {
       throw FileFailures.unreadable(path, e);
-    } catch (OutOfMemoryError e) {
+    } catch (OutOfMemoryError _) {
       // It is safe to continue: only the table was too large, and nothing is left half done.
       throw Failure.of(
           ExitCode.FAILED,

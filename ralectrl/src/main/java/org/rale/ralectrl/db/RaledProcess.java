@@ -48,7 +48,7 @@ final class RaledProcess {
         }
       }
       return OptionalLong.empty();
-    } catch (IOException | UnsupportedOperationException | NumberFormatException e) {
+    } catch (IOException | UnsupportedOperationException | NumberFormatException _) {
       // On systems other than Linux, or without access to the directory, no daemon can be found.
       return OptionalLong.empty();
     }
@@ -71,7 +71,7 @@ final class RaledProcess {
   private static String owner(Path lockFile) {
     try (InputStream in = Root.read(lockFile)) {
       return new String(in.readNBytes(32), StandardCharsets.US_ASCII).strip();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return "";
     }
   }

@@ -31,7 +31,8 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   private static final int NETWORK_ATTEMPTS = 3;
 
   private static final long NETWORK_PAUSE_MS = 1_000;
-  private static final Executor THREAD_EACH = task -> new Thread(task, "doctor").start();
+  private static final Executor THREAD_EACH =
+      task -> Thread.ofPlatform().name("doctor").start(task);
 
   /** The node that was asked first, perhaps through its socket. */
   private record Contact(ServerAddress server, ExaminedNode node) {

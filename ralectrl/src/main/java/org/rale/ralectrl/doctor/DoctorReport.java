@@ -39,7 +39,7 @@ public final class DoctorReport {
     List<String> lines = new ArrayList<>();
     List<CheckResult> rest = new ArrayList<>(findings);
     while (!rest.isEmpty()) {
-      CheckResult first = rest.get(0);
+      CheckResult first = rest.getFirst();
       List<CheckResult> group = rest.stream().filter(each -> accountsFor(first, each)).toList();
       rest.removeAll(group);
       String message =
@@ -60,7 +60,7 @@ public final class DoctorReport {
   }
 
   private static List<String> details(List<CheckResult> group) {
-    CheckResult first = group.get(0);
+    CheckResult first = group.getFirst();
     Set<String> consequences = new LinkedHashSet<>();
     List<Cause.Step> remedy =
         first.hint().isEmpty() ? List.of() : List.of(Cause.Step.of(first.hint()));
@@ -73,7 +73,7 @@ public final class DoctorReport {
               "- PostgreSQL cluster "
                   + origin.cluster()
                   + " lacks its server "
-                  + cause.problems().get(0).subject()
+                  + cause.problems().getFirst().subject()
                   + ".");
         }
         cause.consequences().forEach(consequence -> consequences.add("- " + consequence));

@@ -69,7 +69,7 @@ final class SecurityChecks {
         Instant end = Instant.parse(node.text("certificate_expires"));
         first = end.isBefore(first) ? end : first;
         expiry(check, node, end, now);
-      } catch (DateTimeParseException e) {
+      } catch (DateTimeParseException _) {
         check.warning(node.name() + " reports no valid date for its certificate", "See its log.");
       }
     }

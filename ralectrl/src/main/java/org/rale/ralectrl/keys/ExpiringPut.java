@@ -73,8 +73,8 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
     try {
       Response.NestedTxn reply =
           ask(new Request.Read(read, /* local= */ false)).as(Response.NestedTxn.class);
-      StepResult.Found found = (StepResult.Found) reply.result().results().get(0);
-      return found.items().isEmpty() ? 0 : found.items().get(0).item().lease();
+      StepResult.Found found = (StepResult.Found) reply.result().results().getFirst();
+      return found.items().isEmpty() ? 0 : found.items().getFirst().item().lease();
     } catch (Failure e) {
       if (e.code() == ErrorCode.FORBIDDEN) {
         return 0;
@@ -108,7 +108,7 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
       if (time.ttlMs() % 10 == MARK && time.keys().isEmpty()) {
         revoke(lease);
       }
-    } catch (Failure ignored) {
+    } catch (Failure _) {
       // The key has been written, and its former lease expires by itself.
     }
   }
@@ -116,7 +116,7 @@ public record ExpiringPut(ClusterClient client, Deadline deadline) {
   private void revoke(long lease) {
     try {
       ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
-    } catch (Failure ignored) {
+    } catch (Failure _) {
       // The lease expires by itself, and the outcome of the PUT is the same.
     }
   }

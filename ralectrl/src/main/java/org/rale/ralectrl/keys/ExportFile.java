@@ -143,7 +143,7 @@ public final class ExportFile implements Closeable {
       require(parser, hasItems, "it has no list \"items\"");
       require(parser, parser.nextToken() == null, "text follows the JSON object");
       return truncated;
-    } catch (UnexpectedEndOfInputException e) {
+    } catch (UnexpectedEndOfInputException _) {
       throw invalid(name, "it is incomplete");
     } catch (JacksonIOException e) {
       throw unreadable(name, Objects.requireNonNull(e.getCause()));
@@ -191,7 +191,7 @@ public final class ExportFile implements Closeable {
           member.endsWith("_base64")
               ? Bytes.wrap(Base64.getDecoder().decode(text))
               : Bytes.exactUtf8(text);
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       bytes = null;
     }
     if (bytes == null) {

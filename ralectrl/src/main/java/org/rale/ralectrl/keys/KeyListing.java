@@ -142,7 +142,7 @@ public final class KeyListing {
       if (text.chars().noneMatch(Character::isISOControl)) {
         return key;
       }
-    } catch (CharacterCodingException e) {
+    } catch (CharacterCodingException _) {
       throw notText(key);
     }
     throw notText(key);

@@ -64,9 +64,7 @@ public final class Spool implements Closeable {
   synchronized void write(byte[] bytes, int length) throws IOException {
     if (!started) {
       started = true;
-      Thread printer = new Thread(new Printer(), "ralectrl-printer");
-      printer.setDaemon(true);
-      printer.start();
+      Thread.ofPlatform().name("ralectrl-printer").daemon().start(new Printer());
     }
     for (int at = 0; at < length; at += BLOCK_BYTES) {
       ByteBuffer part = ByteBuffer.wrap(bytes, at, Math.min(BLOCK_BYTES, length - at));
@@ -138,7 +136,7 @@ public final class Spool implements Closeable {
     requireOutput();
     try {
       wait();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       throw new InterruptedIOException();
     }
   }

@@ -149,7 +149,7 @@ final class Acquisition {
   private void dropLease(long lease) {
     try {
       store.revoke(lease);
-    } catch (Failure ignored) {
+    } catch (Failure _) {
       // The lease is not renewed, so it will expire.
     }
   }

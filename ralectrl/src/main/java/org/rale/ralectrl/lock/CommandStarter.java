@@ -106,9 +106,7 @@ final class CommandStarter {
     Bytes bytes = input;
     Process process = create(variables, bytes != null);
     if (bytes != null) {
-      Thread feeder = new Thread(() -> feed(process, bytes), "ralectrl-input");
-      feeder.setDaemon(true);
-      feeder.start();
+      Thread.ofPlatform().name("ralectrl-input").daemon().start(() -> feed(process, bytes));
     }
     return process;
   }
@@ -116,7 +114,7 @@ final class CommandStarter {
   private static void feed(Process process, Bytes bytes) {
     try (OutputStream pipe = process.getOutputStream()) {
       pipe.write(bytes.shared());
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The command need not read its input.
     }
   }

@@ -97,7 +97,7 @@ final class Guardian implements AutoCloseable {
     try {
       writeLine("end");
       pipe.close();
-    } catch (IOException e) {
+    } catch (IOException _) {
       shell.destroyForcibly();
     }
   }

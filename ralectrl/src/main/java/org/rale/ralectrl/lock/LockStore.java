@@ -73,7 +73,7 @@ final class LockStore {
     if (txn.succeeded()) {
       return new State(txn.revision(), holder);
     }
-    TxnResult.Got got = (TxnResult.Got) txn.results().get(0);
+    TxnResult.Got got = (TxnResult.Got) txn.results().getFirst();
     Bytes value = got.value();
     return new State(got.revision(), value == null ? Bytes.EMPTY : value);
   }

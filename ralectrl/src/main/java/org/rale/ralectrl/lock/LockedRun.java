@@ -181,7 +181,7 @@ public final class LockedRun {
   private void warn(String text) {
     try {
       output.warning(text);
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // A warning that can't be printed must not hide the command's exit code.
     }
   }
@@ -242,7 +242,7 @@ public final class LockedRun {
   private static String host() {
     try {
       return Files.readString(HOST_NAME, StandardCharsets.UTF_8).strip();
-    } catch (IOException e) {
+    } catch (IOException _) {
       try {
         return InetAddress.getLocalHost().getHostName();
       } catch (IOException unknown) {

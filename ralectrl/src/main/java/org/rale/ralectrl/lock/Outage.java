@@ -57,7 +57,7 @@ public final class Outage {
   void warn(String text) {
     try {
       output.warning(text);
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // A log that is full or closed must not end the work.
     }
   }

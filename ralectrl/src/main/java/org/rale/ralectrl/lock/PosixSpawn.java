@@ -131,9 +131,7 @@ final class PosixSpawn {
 
   private static Process child(int pid, OutputStream input) {
     Child child = new Child(pid, input);
-    Thread reaper = new Thread(child::reap, "ralectrl-reaper");
-    reaper.setDaemon(true);
-    reaper.start();
+    Thread.ofPlatform().name("ralectrl-reaper").daemon().start(child::reap);
     return child;
   }
 

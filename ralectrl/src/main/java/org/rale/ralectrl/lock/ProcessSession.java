@@ -157,7 +157,7 @@ final class ProcessSession {
       Subprocess.Result result =
           Subprocess.run(kill, "", StandardCharsets.UTF_8, Duration.ofMillis(100));
       return result.succeeded() || result.timedOut();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The shell can't be started, so there may still be a process. The caller will ask again.
       return true;
     }
@@ -171,7 +171,7 @@ final class ProcessSession {
       return at < 0
           ? 0
           : Long.parseLong(text.substring(at + FORKS.length(), text.indexOf('\n', at + 1)).strip());
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return 0;
     }
   }
@@ -210,7 +210,7 @@ final class ProcessSession {
       for (long group : groups) {
         guardian.send(name, group);
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The guardian was killed. Java itself can only send TERM.
       Map<Long, Long> members = members();
       members.values().retainAll(groups);
@@ -249,7 +249,7 @@ final class ProcessSession {
   private void killGroup(long group) {
     try {
       guardian.send("KILL", group);
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The guardian was killed. The caller also kills the processes one by one.
     }
   }
@@ -277,7 +277,7 @@ final class ProcessSession {
           members.put(pid, status.group());
         }
       }
-    } catch (NoSuchFileException | NotDirectoryException e) {
+    } catch (NoSuchFileException | NotDirectoryException _) {
       return members;
     } catch (DirectoryIteratorException e) {
       throw e.getCause();
@@ -298,13 +298,13 @@ final class ProcessSession {
     boolean gone = !mayExist;
     try {
       gone = gone || isGone();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The method kill checks this again.
     }
     try {
       gone = gone || kill();
-    } catch (IOException e) {
-      // It is unknown whether anything is left.
+    } catch (IOException _) {
+      // Some of the command's processes may be left.
     }
     if (gone) {
       guardian.close();

@@ -55,7 +55,7 @@ final class ManPage {
       program.subcommands().values().forEach(command -> command(command.getCommandSpec()));
     }
     List<String> footer = List.of(program.usageMessage().footer());
-    if (!footer.isEmpty() && !footer.get(0).equals(EXIT_CODES)) {
+    if (!footer.isEmpty() && !footer.getFirst().equals(EXIT_CODES)) {
       macro("SH", "NOTES");
     }
     text(footer);

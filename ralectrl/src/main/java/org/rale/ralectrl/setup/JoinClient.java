@@ -151,7 +151,7 @@ public final class JoinClient {
   }
 
   private static Duration attempt(Deadline deadline) {
-    return Duration.ofMillis(Math.max(1, Math.min(ATTEMPT.toMillis(), deadline.leftMs())));
+    return Duration.ofMillis(Math.clamp(deadline.leftMs(), 1, ATTEMPT.toMillis()));
   }
 
   private interface Attempt<T> {
@@ -187,7 +187,7 @@ public final class JoinClient {
         servers = ring.fromCurrent();
         return result;
       }
-      Failure refusal = refusals.isEmpty() ? null : refusals.get(refusals.size() - 1);
+      Failure refusal = refusals.isEmpty() ? null : refusals.getLast();
       boolean temporary = anyOf(refusals, TRANSIENT) && !anyOf(refusals, CLUSTER_WIDE);
       boolean again = temporary || round < (refusal == null ? SILENT_ROUNDS : rounds);
       if (!again || deadline.leftMs() < 4 * PAUSE.toMillis()) {

@@ -70,7 +70,7 @@ public final class LocalNetwork {
         if (!socket.getLocalAddress().isAnyLocalAddress()) {
           return Optional.of(text(socket.getLocalAddress()));
         }
-      } catch (SocketException e) {
+      } catch (SocketException _) {
         // There may be a route to the next one.
       }
     }
@@ -124,7 +124,7 @@ public final class LocalNetwork {
     List<String> own = addresses();
     String all = host.contains(":") ? "::" : "0.0.0.0";
     return "If %s is translated to this machine (NAT), as in a cloud or a container, add: --bind-address %s"
-        .formatted(host, own.size() == 1 ? own.get(0) : all);
+        .formatted(host, own.size() == 1 ? own.getFirst() : all);
   }
 
   /** Fails unless other nodes could use the address, and raled could listen on the bind address. */
@@ -152,7 +152,7 @@ public final class LocalNetwork {
     }
     try {
       new DatagramSocket(new InetSocketAddress(node.listenAddress(), node.ralePort())).close();
-    } catch (SocketException e) {
+    } catch (SocketException _) {
       throw inUse("UDP", node.ralePort(), "--rale-port");
     }
     if (!isFree(node.listenAddress(), node.dstorePort())) {
@@ -168,7 +168,7 @@ public final class LocalNetwork {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(address, port));
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -117,7 +117,7 @@ public record Machine(Path config, Path home, Kind kind, Path raled, Duration ti
     try {
       users().lookupPrincipalByName(USER);
       return true;
-    } catch (UserPrincipalNotFoundException e) {
+    } catch (UserPrincipalNotFoundException _) {
       return false;
     }
   }

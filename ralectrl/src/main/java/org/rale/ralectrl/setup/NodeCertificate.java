@@ -89,7 +89,7 @@ public record NodeCertificate(Machine machine, @Nullable Path file) {
   }
 
   private List<String> hosts() throws Failure {
-    X509Certificate present = TlsContext.certificates(machine.tls("node.crt")).get(0);
+    X509Certificate present = TlsContext.certificates(machine.tls("node.crt")).getFirst();
     return Certificates.hosts(present).stream().filter(host -> !LOOPBACK.contains(host)).toList();
   }
 

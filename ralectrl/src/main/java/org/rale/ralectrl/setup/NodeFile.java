@@ -158,7 +158,7 @@ public record NodeFile(
     List<ConfigProblem> problems = new ArrayList<>();
     String text =
         EditorText.read(machine.config(), problems)
-            .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+            .orElseThrow(() -> ConfigFile.invalid(problems.getFirst()));
     String edited = AddressEdit.apply(text, before, this);
     if (!edited.equals(text)) {
       machine.editConfig(

@@ -84,7 +84,7 @@ final class UnitEnvironment {
               each.group(1), (unquoted(each.group(2).replace("\\\n", "")) + rest).strip());
         }
       }
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The file may be optional, and otherwise systemd reports it.
     }
   }

@@ -29,7 +29,7 @@ public record ConfigFile(Path file, Map<String, String> environment, List<Line> 
     String text = EditorText.read(file, problems).orElse("");
     List<Line> lines = ConfigText.parse(file.toString(), text, problems);
     if (!problems.isEmpty()) {
-      throw invalid(problems.get(0));
+      throw invalid(problems.getFirst());
     }
     return new ConfigFile(file, environment, lines);
   }
@@ -37,7 +37,7 @@ public record ConfigFile(Path file, Map<String, String> environment, List<Line> 
   /** Returns the setting, under its name or its alias; null if it is missing. */
   public @Nullable String setting(String key) throws Failure {
     List<String> variables = rules().overriding(key);
-    return variables.isEmpty() ? written(key) : environment.get(variables.get(0));
+    return variables.isEmpty() ? written(key) : environment.get(variables.getFirst());
   }
 
   /** Returns the setting, or raled's default if it is missing. */

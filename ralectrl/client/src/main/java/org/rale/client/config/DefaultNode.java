@@ -64,7 +64,7 @@ public record DefaultNode(ServerAddress address, @Nullable Path configuration, L
           .socket()
           .connect(new InetSocketAddress(defaultAddress.host(), defaultAddress.port()), CONNECT_MS);
       return defaultAddress;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return address;
     }
   }
@@ -88,7 +88,7 @@ public record DefaultNode(ServerAddress address, @Nullable Path configuration, L
     try {
       return configuration != null
           && "".equals(ConfigFile.read(configuration, environment).setting("node_id"));
-    } catch (Failure e) {
+    } catch (Failure _) {
       return false;
     }
   }

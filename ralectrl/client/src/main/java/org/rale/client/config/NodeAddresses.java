@@ -33,7 +33,7 @@ public final class NodeAddresses {
     }
     try {
       return new ServerAddress.Unix(Path.of(socket));
-    } catch (InvalidPathException e) {
+    } catch (InvalidPathException _) {
       throw Failure.usage(
           "%s: invalid value for %s: \"%s\"".formatted(config.file(), SOCKET, socket),
           "Specify a file path.");

@@ -156,7 +156,7 @@ public record NodeIdentity(ConfigFile config) {
   private @Nullable ConfigFile readIfPossible(Path file) {
     try {
       return ConfigFile.read(file, config.environment());
-    } catch (Failure e) {
+    } catch (Failure _) {
       return null;
     }
   }
@@ -165,7 +165,7 @@ public record NodeIdentity(ConfigFile config) {
     try {
       String value = file.setting(key);
       return value == null || value.isEmpty() ? null : value;
-    } catch (Failure e) {
+    } catch (Failure _) {
       // The value needs a variable that only raled's environment has.
       return null;
     }
@@ -175,7 +175,7 @@ public record NodeIdentity(ConfigFile config) {
     try {
       String value = file.written(key);
       return value == null || value.isEmpty() ? null : value;
-    } catch (Failure e) {
+    } catch (Failure _) {
       return null;
     }
   }

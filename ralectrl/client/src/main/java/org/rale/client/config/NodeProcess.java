@@ -27,7 +27,7 @@ public record NodeProcess(Path directory, List<String> arguments) {
       List<String> words = List.of(new String(line, StandardCharsets.UTF_8).split("\0"));
       int main = words.indexOf("org.rale.raled.Main");
       return main < 0 ? null : new NodeProcess(directory, words.subList(main + 1, words.size()));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return null;
     }
   }
@@ -38,7 +38,7 @@ public record NodeProcess(Path directory, List<String> arguments) {
       byte[] all = Files.readAllBytes(directory.resolve("environ"));
       return Assignments.firstWins(
           List.of(new String(all, StandardCharsets.UTF_8).split("\0", -1)));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return null;
     }
   }
@@ -48,7 +48,7 @@ public record NodeProcess(Path directory, List<String> arguments) {
     try {
       Path file = directory.resolve("cwd").resolve(configurationName(environment));
       return Files.isRegularFile(file) ? file.toRealPath() : null;
-    } catch (IOException | InvalidPathException e) {
+    } catch (IOException | InvalidPathException _) {
       return null;
     }
   }
@@ -102,7 +102,7 @@ public record NodeProcess(Path directory, List<String> arguments) {
   static boolean isSameFile(Path one, Path other) {
     try {
       return Files.isSameFile(one, other);
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -71,7 +71,7 @@ public final class Passwords {
 
   private static void requireNone(String source, List<ConfigProblem> problems) throws Failure {
     if (!problems.isEmpty()) {
-      ConfigProblem problem = problems.get(0);
+      ConfigProblem problem = problems.getFirst();
       throw Failure.usage(
           source + ": " + problem.message(), Objects.requireNonNullElse(problem.hint(), EXPECTED));
     }
@@ -92,7 +92,7 @@ public final class Passwords {
       throw Failure.usage(
           "%s: expected one line, got %d".formatted(source, lines.size()), EXPECTED);
     }
-    return lines.get(0);
+    return lines.getFirst();
   }
 
   /**

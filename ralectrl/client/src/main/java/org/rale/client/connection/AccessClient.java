@@ -66,7 +66,7 @@ public record AccessClient(
       if (error != null) {
         throw error;
       }
-      byte[] line = exchange.lines().get(0);
+      byte[] line = exchange.lines().getFirst();
       String json = new String(line, StandardCharsets.UTF_8);
       AccessResponse response = Protocol.read(request, line);
       if (!(response instanceof AccessResponse.Refused refused)) {

@@ -69,10 +69,8 @@ public final class HostLookup {
       LOOKUPS.put(host, task);
     }
     try {
-      Thread thread = new Thread(task, "lookup");
-      thread.setDaemon(true);
-      thread.start();
-    } catch (OutOfMemoryError e) {
+      Thread.ofPlatform().name("lookup").daemon().start(task);
+    } catch (OutOfMemoryError _) {
       // The limit of tasks is reached, and the agent must still renew its lock.
       task.run();
     }

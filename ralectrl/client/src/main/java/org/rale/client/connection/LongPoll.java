@@ -108,7 +108,7 @@ final class LongPoll implements Closeable {
         telling = log;
       }
       if (!tooOld.isEmpty()) {
-        lastTooOld = tooOld.get(tooOld.size() - 1);
+        lastTooOld = tooOld.getLast();
         end = soon(end);
       } else if (undecided && !electionEnd.isOver()) {
         // Only the server knows how long an election may take. After that time, it refuses.

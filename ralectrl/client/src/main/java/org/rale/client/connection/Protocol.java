@@ -63,8 +63,8 @@ final class Protocol {
   }
 
   private static int timeoutMs(long leftMs) {
-    long margin = Math.min(MAX_MARGIN_MS, Math.max(MIN_MARGIN_MS, leftMs / MARGIN_DIVISOR));
-    return (int) Math.min(MAX_TIMEOUT_MS, Math.max(1, leftMs - margin));
+    long margin = Math.clamp(leftMs / MARGIN_DIVISOR, MIN_MARGIN_MS, MAX_MARGIN_MS);
+    return Math.clamp(leftMs - margin, 1, MAX_TIMEOUT_MS);
   }
 
   /**

@@ -20,7 +20,7 @@ record RandomId(long high, long low) {
       if (random.readNBytes(bytes, 0, bytes.length) < bytes.length) {
         new SecureRandom().nextBytes(bytes);
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       new SecureRandom().nextBytes(bytes);
     }
     ByteBuffer buffer = ByteBuffer.wrap(bytes);

@@ -144,7 +144,7 @@ public final class RangeCursor {
   }
 
   private static int count(Response.NestedTxn read) {
-    return ((StepResult.Found) read.result().results().get(0)).count();
+    return ((StepResult.Found) read.result().results().getFirst()).count();
   }
 
   /** Returns whether a key of the present state was there at the revision. */

@@ -100,7 +100,7 @@ public sealed interface ServerAddress {
     }
     try {
       return new Tcp(host, (int) ValueSyntax.integer(rest.substring(1), 1, 65535));
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       throw new BadValueException("the port must be a number from 1 to 65535");
     }
   }

@@ -83,7 +83,7 @@ public final class ServerConnection implements Closeable {
       try {
         Deadline part = deadline.part(addresses.length - index);
         return connect(addresses[index], tcp, tls, access, part, part);
-      } catch (IOException ignored) {
+      } catch (IOException _) {
         // Another address may work. Only the failure of the last one is reported.
       }
     }
@@ -197,7 +197,8 @@ public final class ServerConnection implements Closeable {
     if (error != null) {
       throw error;
     }
-    return Protocol.read(login, exchange.lines().get(0)) instanceof AccessResponse.Refused refused
+    return Protocol.read(login, exchange.lines().getFirst())
+            instanceof AccessResponse.Refused refused
         ? Optional.of(refused.failure())
         : Optional.empty();
   }
@@ -248,7 +249,7 @@ public final class ServerConnection implements Closeable {
   boolean isIdle() {
     try {
       return data.read(ByteBuffer.allocate(1)) == 0;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -362,7 +363,7 @@ public final class ServerConnection implements Closeable {
       // A channel that is still registered takes longer to close.
       selector.close();
       data.close();
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // Closing comes after the exchange, so its failure can't change the result.
     }
   }

@@ -38,7 +38,7 @@ public record ServerReply(Response response, String json) {
     for (String address : ((Response.Failed) response).servers()) {
       try {
         servers.add(ServerAddress.parse(address));
-      } catch (BadValueException ignored) {
+      } catch (BadValueException _) {
         // The refusal itself is reported anyway.
       }
     }

@@ -111,7 +111,7 @@ public final class SingleServerClient implements Closeable {
     if (exchange.lines().isEmpty()) {
       throw Objects.requireNonNull(exchange.error());
     }
-    return Protocol.read(request, exchange.lines().get(0));
+    return Protocol.read(request, exchange.lines().getFirst());
   }
 
   /** Returns the connection in use; null if there is none. */

@@ -7,7 +7,9 @@ import org.rale.client.output.Failure;
 import org.rale.client.tls.TlsContext;
 import org.rale.request.AccessRequest;
 
-/** The same TLS settings and login, for connections that may use what raled keeps for rale-pg. */
+/**
+ * Wraps TLS settings and a login, so that their connections may use raled's reserve for rale-pg.
+ */
 public record WithReserve(ConnectionSecurity access) implements ConnectionSecurity {
   @Override
   public boolean usesReserve() {

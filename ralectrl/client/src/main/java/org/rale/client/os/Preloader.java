@@ -55,6 +55,7 @@ public enum Preloader implements Runnable {
 
   /** Returns at once. */
   public void start() {
+    // A thread builder would load more classes before every command.
     Thread thread = new Thread(this, "preloading");
     thread.setDaemon(true);
     thread.start();
@@ -66,7 +67,7 @@ public enum Preloader implements Runnable {
   public void run() {
     try {
       load();
-    } catch (IOException | NoSuchAlgorithmException e) {
+    } catch (IOException | NoSuchAlgorithmException _) {
       // A command that needs these classes gets the same failure and reports it.
     }
   }

@@ -82,18 +82,16 @@ public final class Subprocess {
       process.getOutputStream().close();
       return;
     }
-    Thread writer =
-        new Thread(
-            () -> {
-              try (OutputStream stdin = process.getOutputStream()) {
-                stdin.write(input);
-              } catch (IOException ignored) {
-                // The program has ended early, and its exit code and message say why.
-              }
-            },
-            "input");
-    writer.setDaemon(true);
-    writer.start();
+    Thread.ofPlatform()
+        .name("input")
+        .daemon()
+        .start(() -> {
+          try (OutputStream stdin = process.getOutputStream()) {
+            stdin.write(input);
+          } catch (IOException _) {
+            // The program has ended early, and its exit code and message say why.
+          }
+        });
   }
 
   /** Never blocks: a daemon may keep the pipe open, so its end may never come. */

@@ -15,10 +15,10 @@ public final class ShutdownAction {
    * @param action runs in a thread of its own, or at once if the process is already ending
    */
   public ShutdownAction(Runnable action) {
-    hook = new Thread(action, "ralectrl-interrupted");
+    hook = Thread.ofPlatform().name("ralectrl-interrupted").unstarted(action);
     try {
       register(hook);
-    } catch (IllegalStateException e) {
+    } catch (IllegalStateException _) {
       action.run();
     }
   }
@@ -42,7 +42,7 @@ public final class ShutdownAction {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
       return true;
-    } catch (IllegalStateException e) {
+    } catch (IllegalStateException _) {
       return false;
     }
   }

@@ -35,7 +35,7 @@ public final class ArgumentReader {
   public static ParsedArguments global(ProgramSyntax program, List<String> words) throws Failure {
     ParsedArguments simple = simpleGlobal(program, words);
     ParsedArguments parsed = simple == null ? Picocli.global(program, words) : simple;
-    String command = parsed.positions().isEmpty() ? "" : parsed.positions().get(0);
+    String command = parsed.positions().isEmpty() ? "" : parsed.positions().getFirst();
     if (command.startsWith("-")) {
       throw Failure.usage(
           "unknown option " + command,

@@ -29,7 +29,7 @@ public record Option(List<String> names, @Nullable String label, String descript
 
   /** Returns the long name. */
   public String name() {
-    return names.get(names.size() - 1);
+    return names.getLast();
   }
 
   /** Suggests the option that an unknown one may stand for; empty if none is close. */

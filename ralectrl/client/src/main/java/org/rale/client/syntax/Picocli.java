@@ -123,7 +123,7 @@ public final class Picocli {
           .parseArgs(words.toArray(String[]::new));
     } catch (UnmatchedArgumentException e) {
       // The first step stops at the first unknown argument without an error, so this is the second.
-      throw unmatched(program, e.getUnmatched().get(0));
+      throw unmatched(program, e.getUnmatched().getFirst());
     } catch (ParameterException e) {
       String message = lowerFirst(String.valueOf(e.getMessage()));
       throw Failure.usage(
@@ -140,7 +140,7 @@ public final class Picocli {
     List<String> positions =
         command.isEmpty()
             ? line.getUnmatchedArguments()
-            : positional.isEmpty() ? List.of() : positional.get(0).getValue();
+            : positional.isEmpty() ? List.of() : positional.getFirst().getValue();
     return new ParsedArguments(words, found, positions == null ? List.of() : positions);
   }
 

@@ -80,7 +80,7 @@ public final class ValueParser {
   public static long number(String name, String text, long min, long max) throws Failure {
     try {
       return ValueSyntax.integer(text, min, max);
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       throw invalid(
           name,
           text,
@@ -150,7 +150,7 @@ public final class ValueParser {
   private static Duration seconds(String name, String text, long minMs, long maxMs) throws Failure {
     try {
       return Duration.ofMillis(ValueSyntax.amount(text, Unit.SECONDS, minMs, maxMs));
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       String min = asSeconds(minMs);
       throw invalid(
           name,
@@ -165,7 +165,7 @@ public final class ValueParser {
       if (!text.isEmpty()) {
         return Path.of(text);
       }
-    } catch (InvalidPathException e) {
+    } catch (InvalidPathException _) {
       throw invalidPath(option, text);
     }
     throw invalidPath(option, text);

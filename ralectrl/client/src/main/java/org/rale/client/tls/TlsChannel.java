@@ -215,7 +215,7 @@ public final class TlsChannel implements ByteChannel {
         wrap(NOTHING);
         flush();
       }
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The connection ends in any case.
     }
   }

@@ -145,7 +145,7 @@ public final class TlsContext {
     List<ConfigProblem> problems = new ArrayList<>();
     Optional<PemFile> pem = PemFile.read(file, "Correct the path, or create the file.", problems);
     if (pem.isEmpty()) {
-      ConfigProblem problem = problems.get(0);
+      ConfigProblem problem = problems.getFirst();
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,
