@@ -37,11 +37,11 @@
  *
  * <pre>
  * git apply librale/src/test/resources/canary/asked-is-called-undone.patch      # its first lines name seeds
- * scripts/sim --seed 28 --shrink | tr -s x &gt;/tmp/run.txt
+ * scripts/sim --seed 30 --shrink | tr -s x &gt;/tmp/run.txt
  * </pre>
  *
  * <p>The report begins with the judge's objection, followed by the plan of the run and its last
- * events.
+ * events. An objection looks like this:
  *
  * <pre>
  * seed 28: no order of the operations on k1 agrees with what clients saw; the best one leaves the key with
