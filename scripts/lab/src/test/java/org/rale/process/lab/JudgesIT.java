@@ -85,7 +85,9 @@ class JudgesIT {
     }
   }
 
+  /** With fast failover, the short lease would still stop the primary. */
   @Test
+  @WithCluster(failover = "lease")
   void harnessDetectsSplitBrainWhenFencingIsPatchedOut(ClusterSpec spec, @TempDir Path scratch)
       throws IOException {
     assertVerdictAfterCut(spec, ProductCanary.NO_FENCE, scratch, "two writable servers");
@@ -102,7 +104,7 @@ class JudgesIT {
     return Server.DATA + "/" + server.sql("select pg_relation_filepath('" + table + "')");
   }
 
-  /** LostPrimaryIT shows that the unpatched product survives this fault. */
+  /** LostPrimaryIT and LeaseFailoverIT show that the unpatched product survives this fault. */
   private static void assertVerdictAfterCut(
       ClusterSpec spec, ProductCanary canary, Path scratch, String verdict) throws IOException {
     try (PgCluster cluster = new PgCluster(spec)) {

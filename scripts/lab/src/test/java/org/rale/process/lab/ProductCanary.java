@@ -12,7 +12,7 @@ import java.util.spi.ToolProvider;
 import org.rale.canary.Patch;
 import org.rale.process.Checkout;
 
-/** A bug that the judges must catch: a patch to the agent's classes or scripts. */
+/** A bug that the judges must catch: a patch to one of the agent's classes. */
 enum ProductCanary {
   NO_FENCE("no-fence"),
   NO_SYNCHRONOUS_WAIT("no-synchronous-wait");
@@ -23,9 +23,13 @@ enum ProductCanary {
     file = "scripts/lab/src/test/resources/canary/" + name + ".patch";
   }
 
+  Patch patch() throws IOException {
+    return new Patch(file, Files.readString(Checkout.ROOT.resolve(file)));
+  }
+
   /** Returns the new text of each file that the patch changes. */
   Map<Path, String> patchedSources() throws IOException {
-    Patch patch = new Patch(file, Files.readString(Checkout.ROOT.resolve(file)));
+    Patch patch = patch();
     Map<Path, String> sources = new HashMap<>();
     for (String changed : patch.files()) {
       Path path = Checkout.ROOT.resolve(changed);
@@ -34,7 +38,7 @@ enum ProductCanary {
     return sources;
   }
 
-  /** Starts the cluster with patched files mounted over the checkout's, until a machine reboots. */
+  /** Starts the cluster with a patched jar mounted over the checkout's, until a machine reboots. */
   void start(PgCluster cluster, Path scratch) throws IOException {
     Map<Path, Path> copies = build(scratch);
     cluster.start(server ->
@@ -48,20 +52,16 @@ enum ProductCanary {
     String classes = Files.createDirectory(scratch.resolve("classes")).toString();
     for (Map.Entry<Path, String> source : patchedSources().entrySet()) {
       Path copy = Files.writeString(copy(source.getKey(), scratch), source.getValue());
-      if (copy.toString().endsWith(".java")) {
-        run(
-            "javac",
-            "-proc:none",
-            "-encoding",
-            "UTF-8",
-            "-cp",
-            program.toString(),
-            "-d",
-            classes,
-            copy.toString());
-      } else {
-        copies.put(source.getKey(), copy);
-      }
+      run(
+          "javac",
+          "-proc:none",
+          "-encoding",
+          "UTF-8",
+          "-cp",
+          program.toString(),
+          "-d",
+          classes,
+          copy.toString());
     }
     try (DirectoryStream<Path> jars =
         Files.newDirectoryStream(program.resolveSibling("lib"), "rale-pg-*.jar")) {

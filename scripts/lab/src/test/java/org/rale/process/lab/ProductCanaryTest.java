@@ -9,7 +9,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ProductCanaryTest {
   @ParameterizedTest
   @EnumSource
-  void everyBugInjectionPatchStillAppliesToTheSources(ProductCanary canary) throws IOException {
+  void patchStillAppliesAndChangesOnePlace(ProductCanary canary) throws IOException {
     canary.patchedSources().forEach((file, text) -> assertThat(file).content().isNotEqualTo(text));
+    assertThat(canary.patch().hunks()).isOne();
   }
 }
