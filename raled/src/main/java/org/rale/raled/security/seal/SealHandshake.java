@@ -3,6 +3,7 @@ package org.rale.raled.security.seal;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import javax.crypto.spec.HKDFParameterSpec;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 
@@ -48,7 +49,7 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
   int ANSWER_KEY_AT = REFUSAL_AT + 1;
   int ANSWER_BYTES = ANSWER_KEY_AT + KeyAgreement25519.PUBLIC_BYTES;
 
-  int PROOF_BYTES = Hkdf.HASH_BYTES;
+  int PROOF_BYTES = 32;
   int PROOFS_BYTES = Secrets.MAX * PROOF_BYTES;
   int BINDING_BYTES = 32;
 
@@ -117,9 +118,11 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
     transcript.update(greeting);
     transcript.update(answer);
     transcript.update(binding);
-    byte[] all = new byte[shared.length + secret.length];
-    System.arraycopy(shared, 0, all, 0, shared.length);
-    System.arraycopy(secret, 0, all, shared.length, secret.length);
-    return Hkdf.extract(transcript.digest(), all);
+    return SealKeys.derive(
+        HKDFParameterSpec.ofExtract()
+            .addSalt(transcript.digest())
+            .addIKM(shared)
+            .addIKM(secret)
+            .extractOnly());
   }
 }

@@ -1,7 +1,12 @@
 package org.rale.raled.security.seal;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import javax.crypto.KDF;
+import javax.crypto.spec.HKDFParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 
 /** The session keys of a handshake, one for each direction and purpose. */
 public final class SealKeys {
@@ -28,7 +33,7 @@ public final class SealKeys {
     return bound;
   }
 
-  /** Whether the session relies on the secret that these prefer. */
+  /** Whether the session relies on the first of these secrets. */
   public boolean usesFirstOf(Secrets secrets) {
     return !secrets.isEmpty() && MessageDigest.isEqual(secret, secrets.get(0));
   }
@@ -62,20 +67,35 @@ public final class SealKeys {
   }
 
   private long datagramId(boolean fromDialling) {
-    return ByteBuffer.wrap(Hkdf.expand(agreed, purpose("id of datagrams", fromDialling), ID_BYTES))
+    return ByteBuffer.wrap(expand(agreed, purpose("id of datagrams", fromDialling), ID_BYTES))
         .getLong();
   }
 
   private AesGcm key(String what, boolean fromDialling) {
-    return new AesGcm(Hkdf.expand(agreed, purpose(what, fromDialling), AesGcm.KEY_BYTES));
+    return new AesGcm(expand(agreed, purpose(what, fromDialling), AesGcm.KEY_BYTES));
   }
 
   static byte[] proofOfDialling(byte[] agreed) {
-    return Hkdf.expand(agreed, purpose("proof", true), Hkdf.HASH_BYTES);
+    return expand(agreed, purpose("proof", true), SealHandshake.PROOF_BYTES);
   }
 
   static byte[] proofOfAccepting(byte[] agreed, boolean bound) {
-    return Hkdf.expand(agreed, purpose(bound ? "bound proof" : "proof", false), Hkdf.HASH_BYTES);
+    return expand(
+        agreed, purpose(bound ? "bound proof" : "proof", false), SealHandshake.PROOF_BYTES);
+  }
+
+  private static byte[] expand(byte[] agreed, String purpose, int bytes) {
+    byte[] info = purpose.getBytes(StandardCharsets.US_ASCII);
+    return derive(HKDFParameterSpec.expandOnly(new SecretKeySpec(agreed, "Generic"), info, bytes));
+  }
+
+  /** Runs one step of HKDF with SHA-256 (RFC 5869). */
+  static byte[] derive(HKDFParameterSpec step) {
+    try {
+      return KDF.getInstance("HKDF-SHA256").deriveData(step);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("HKDF with SHA-256 failed", e);
+    }
   }
 
   private static String purpose(String what, boolean fromDialling) {
