@@ -119,7 +119,7 @@ final class Daemon {
       if (!isDefault && Lack.toldBy(e.toString()).isEmpty()) {
         return failed(ExitCode.FAILED, problem, err);
       }
-      // It is only for the convenience of scripts, and the cluster may need this node.
+      // The PID file is only for the convenience of scripts, and the cluster may need this node.
       log.warn("{}; continuing without it", problem);
     }
     try {
@@ -156,9 +156,7 @@ final class Daemon {
     boolean mustEnter = steps.prepare();
     String ready = node.start(/* mayFound= */ !mustEnter);
     if (mustEnter) {
-      Thread thread = new Thread(steps::enter, "rale-rejoin");
-      thread.setDaemon(true);
-      thread.start();
+      Thread.ofPlatform().name("rale-rejoin").daemon().start(steps::enter);
     }
     return ready;
   }

@@ -226,7 +226,7 @@ public sealed interface Edit {
             " and ",
             rights.stream().map(right -> right.kind().name().toLowerCase(Locale.ROOT)).toList())
         + " "
-        + Need.words(rights.get(0).range());
+        + Need.words(rights.getFirst().range());
   }
 
   private static boolean exists(Users users, String role) {

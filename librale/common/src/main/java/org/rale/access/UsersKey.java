@@ -177,7 +177,7 @@ public final class UsersKey {
   public static Response hide(Request request, Response response) {
     if (response instanceof Response.KeyList list && request instanceof Request.Keys asked) {
       List<Bytes> keys = list.keys();
-      if (!keys.isEmpty() && isKey(keys.get(0))) {
+      if (!keys.isEmpty() && isKey(keys.getFirst())) {
         keys = keys.subList(1, keys.size());
       }
       boolean more = keys.size() > asked.limit();

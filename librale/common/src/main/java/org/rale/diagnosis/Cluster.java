@@ -25,7 +25,7 @@ public record Cluster(List<ExaminedNode> nodes, int viewpoint) {
 
   /** Returns the nodes whose figures count. */
   public List<ExaminedNode> serving() {
-    return serving(node -> true);
+    return serving(_ -> true);
   }
 
   public List<ExaminedNode> serving(Predicate<ExaminedNode> condition) {

@@ -46,14 +46,14 @@ public record ExaminedNode(
     return !status.isEmpty();
   }
 
-  /** Whether it has read its data and belongs to a cluster, so that its figures count. */
+  /** Whether the node has read its data and belongs to a cluster, so that its figures count. */
   public boolean serves() {
     return answers()
         && !Set.of("starting", "no_cluster", "removed", "contested", "superseded")
             .contains(text("state"));
   }
 
-  /** Whether it is configured with an address that the cluster has yet to record. */
+  /** Whether the node is configured with an address that the cluster has yet to record. */
   public boolean isMoving() {
     return !text("address_warning").isEmpty()
         && !(text("node_ip").equals(member.host())

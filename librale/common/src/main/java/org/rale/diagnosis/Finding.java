@@ -30,7 +30,7 @@ public record Finding(
     SYMPTOM,
     /** The cluster works, but needs attention. */
     WARNING,
-    /** It may be deliberate, or pass by itself. */
+    /** A condition that may be deliberate, or pass by itself. */
     HINT
   }
 

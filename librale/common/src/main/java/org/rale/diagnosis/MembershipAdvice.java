@@ -68,7 +68,7 @@ record MembershipAdvice(Cluster cluster) {
   /** Like {@link #replace}, for a machine that is also a database server. */
   List<Cause.Step> replaceServer(String name) {
     if (enrollment() == Enrollment.BY_TOKEN) {
-      return StoreNodes.replacementByToken(nodes(Enrollment.BY_TOKEN).get(0).name(), name);
+      return StoreNodes.replacementByToken(nodes(Enrollment.BY_TOKEN).getFirst().name(), name);
     } else if (name.isEmpty()) {
       return List.of(Cause.Step.of(add()));
     }
@@ -110,7 +110,9 @@ record MembershipAdvice(Cluster cluster) {
 
   private String where(String anywhere) {
     List<ExaminedNode> issuers = nodes(Enrollment.BY_TOKEN);
-    return issuers.size() == cluster.serving().size() ? anywhere : " on " + issuers.get(0).name();
+    return issuers.size() == cluster.serving().size()
+        ? anywhere
+        : " on " + issuers.getFirst().name();
   }
 
   private List<ExaminedNode> nodes(Enrollment enrollment) {

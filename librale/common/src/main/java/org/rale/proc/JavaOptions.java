@@ -77,7 +77,7 @@ public final class JavaOptions {
               .filter(line -> !line.stripLeading().startsWith("#"))
               .flatMap(line -> Arrays.stream(line.split("[\\s\"']+", -1)))
               .toList();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The hook's Java will report it.
       return List.of();
     }

@@ -44,7 +44,7 @@ public final class SignalHandlers implements AutoCloseable {
         Proxy.newProxyInstance(
             handlerType.getClassLoader(),
             new Class<?>[] {handlerType},
-            (self, method, arguments) -> {
+            (_, _, _) -> {
               // The JVM only calls the method "handle".
               action.run();
               return null;

@@ -62,7 +62,7 @@ public final class TrialOptions {
           "-XX:+HeapDump",
           "-XX:OnError",
           "-XX:OnOutOfMemoryError",
-          // It would take the memory of a second heap.
+          // This option would take the memory of a second heap.
           "-XX:+AlwaysPreTouch");
 
   private final Function<String, Optional<String>> files;

@@ -93,7 +93,7 @@ public final class AtomicFile {
         each = each.getParent()) {
       try {
         syncDirectory(each);
-      } catch (AccessDeniedException e) {
+      } catch (AccessDeniedException _) {
         // A home directory, for example, may let this user only pass through.
       }
     }

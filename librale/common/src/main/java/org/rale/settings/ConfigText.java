@@ -127,7 +127,7 @@ public final class ConfigText {
     }
     try {
       return new File(Expansion.expand(value, System.getenv())).exists();
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       return false;
     }
   }

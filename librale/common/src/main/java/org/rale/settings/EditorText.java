@@ -78,7 +78,7 @@ public final class EditorText {
     Place place = new Place(file.toString(), 0);
     try (InputStream in = Root.read(file)) {
       return Optional.of(in.readNBytes(MAX_FILE_BYTES + 1));
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       problems.add(ConfigProblem.error(place, "no such file", null, ifMissing));
     } catch (IOException e) {
       problems.add(
@@ -112,7 +112,7 @@ public final class EditorText {
     }
     try {
       return Optional.of(normalized(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString()));
-    } catch (CharacterCodingException e) {
+    } catch (CharacterCodingException _) {
       long line = replaced.substring(0, replaced.indexOf(REPLACEMENT) + 1).lines().count();
       problems.add(
           notUtf8(place, "line " + line + " has another encoding, such as Latin-1", "LATIN1"));

@@ -20,7 +20,7 @@ public record FileStamp(Map<String, Object> attributes) {
   private static FileStamp ofFile(Path file) {
     try {
       return new FileStamp(Files.readAttributes(file, "unix:dev,ino,size,ctime"));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return new FileStamp(Map.of());
     }
   }

@@ -53,7 +53,7 @@ public record IpNetwork(InetAddress address, int prefixBits) {
       return IPV6.matcher(ipv6).matches()
           ? Optional.of(InetAddress.getByName("[" + ipv6 + "]"))
           : Optional.empty();
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return Optional.empty();
     }
   }

@@ -174,7 +174,7 @@ public final class PemFile {
     for (String algorithm : KEY_ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-      } catch (GeneralSecurityException e) {
+      } catch (GeneralSecurityException _) {
         // The key may use another algorithm.
       }
     }
@@ -192,7 +192,7 @@ public final class PemFile {
         byte[] curve = Arrays.copyOfRange(key, at + 2, at + 2 + key[at + 1]);
         return pkcs8(der(SEQUENCE, EC, curve), key);
       }
-    } catch (ArrayIndexOutOfBoundsException e) {
+    } catch (ArrayIndexOutOfBoundsException _) {
       // The key is truncated.
     }
     throw new BadValueException(

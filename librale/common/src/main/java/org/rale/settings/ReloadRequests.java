@@ -45,7 +45,7 @@ public record ReloadRequests(List<Path> files) {
           files.add(file);
         }
       }
-    } catch (IOException | DirectoryIteratorException ignored) {
+    } catch (IOException | DirectoryIteratorException _) {
       // Without a runtime directory no caller waits, and the reload goes ahead.
     }
     return new ReloadRequests(files);
@@ -58,7 +58,7 @@ public record ReloadRequests(List<Path> files) {
       PosixFileAttributes found =
           Files.readAttributes(file, PosixFileAttributes.class, NOFOLLOW_LINKS);
       return found.isRegularFile() && found.size() == 0 && found.owner().equals(self);
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -75,7 +75,7 @@ public record ReloadRequests(List<Path> files) {
       try {
         Files.write(
             file, text.getBytes(StandardCharsets.UTF_8), StandardOpenOption.WRITE, NOFOLLOW_LINKS);
-      } catch (IOException ignored) {
+      } catch (IOException _) {
         // The caller has given up, and the log has the same lines.
       }
     }

@@ -32,7 +32,7 @@ public final class ValueSyntax {
       if (number >= min && number <= max) {
         return number;
       }
-    } catch (NumberFormatException ignored) {
+    } catch (NumberFormatException _) {
       // Malformed and too large are reported alike.
     }
     throw new BadValueException();
@@ -91,7 +91,7 @@ public final class ValueSyntax {
     requireNumeric(text);
     try {
       return new BigDecimal(text);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw new BadValueException();
     }
   }

@@ -82,10 +82,10 @@ public final class Authorities {
    */
   public void verify(List<X509Certificate> presented, Instant time) throws CertificateException {
     List<X509Certificate> path =
-        path(presented, time).orElseThrow(() -> new UnknownIssuerException(presented.get(0)));
+        path(presented, time).orElseThrow(() -> new UnknownIssuerException(presented.getFirst()));
     int last = path.size() - 1;
     if (last == 0) {
-      path.get(0).checkValidity(Date.from(time));
+      path.getFirst().checkValidity(Date.from(time));
       return;
     }
     try {
@@ -111,8 +111,8 @@ public final class Authorities {
    */
   public Optional<List<X509Certificate>> path(List<X509Certificate> presented, Instant time) {
     Search search =
-        new Search(validFirst(trusted, time), validFirst(presented, time), presented.get(0));
-    return trusted.contains(presented.get(0)) || search.reachesAuthority()
+        new Search(validFirst(trusted, time), validFirst(presented, time), presented.getFirst());
+    return trusted.contains(presented.getFirst()) || search.reachesAuthority()
         ? Optional.of(List.copyOf(search.path))
         : Optional.empty();
   }
@@ -127,7 +127,7 @@ public final class Authorities {
    */
   public List<X509Certificate> chainToSend(List<X509Certificate> own, Instant time) {
     List<X509Certificate> chain = new ArrayList<>(path(own, time).orElse(own.subList(0, 1)));
-    X509Certificate end = chain.get(chain.size() - 1);
+    X509Certificate end = chain.getLast();
     Optional<X509Certificate> link =
         own.stream()
             .filter(each ->
@@ -139,8 +139,8 @@ public final class Authorities {
     List<X509Certificate> left = new ArrayList<>(own);
     left.addAll(trusted);
     left.removeAll(chain);
-    while (!isSelfIssued(chain.get(chain.size() - 1))) {
-      X509Certificate last = chain.get(chain.size() - 1);
+    while (!isSelfIssued(chain.getLast())) {
+      X509Certificate last = chain.getLast();
       Optional<X509Certificate> issuer =
           validFirst(left, time).stream()
               .filter(each -> mayHaveIssued(each, last) && hasSigned(each, last))
@@ -151,7 +151,7 @@ public final class Authorities {
       chain.add(issuer.get());
       left.removeIf(issuer.get()::equals);
     }
-    X509Certificate top = chain.get(chain.size() - 1);
+    X509Certificate top = chain.getLast();
     boolean isRoot = chain.size() > 1 && link.isEmpty() && hasSigned(top, top);
     return List.copyOf(isRoot ? chain.subList(0, chain.size() - 1) : chain);
   }
@@ -170,7 +170,7 @@ public final class Authorities {
     }
 
     boolean reachesAuthority() {
-      X509Certificate last = path.get(path.size() - 1);
+      X509Certificate last = path.getLast();
       for (X509Certificate authority : trusted) {
         if (issued(authority, last)) {
           path.add(authority);
@@ -183,7 +183,7 @@ public final class Authorities {
           if (reachesAuthority()) {
             return true;
           }
-          path.remove(path.size() - 1);
+          path.removeLast();
         }
       }
       return false;
@@ -205,7 +205,7 @@ public final class Authorities {
     try {
       certificate.verify(issuer.getPublicKey());
       return true;
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException _) {
       return false;
     }
   }

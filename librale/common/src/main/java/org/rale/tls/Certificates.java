@@ -11,7 +11,6 @@ import java.security.interfaces.RSAKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -53,7 +52,7 @@ public final class Certificates {
     try {
       List<String> purposes = certificate.getExtendedKeyUsage();
       return purposes == null || purposes.contains(purpose) || purposes.contains(ANY_PURPOSE);
-    } catch (CertificateParsingException e) {
+    } catch (CertificateParsingException _) {
       return false;
     }
   }
@@ -143,7 +142,7 @@ public final class Certificates {
               .filter(name -> name.get(0).equals(type))
               .map(name -> name.get(1).toString())
               .toList();
-    } catch (CertificateParsingException e) {
+    } catch (CertificateParsingException _) {
       return List.of();
     }
   }
@@ -157,7 +156,7 @@ public final class Certificates {
     String bare = text.replaceFirst("%.*", "");
     try {
       return InetAddress.getByName(bare.contains(":") ? "[" + bare + "]" : bare).getHostAddress();
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return text;
     }
   }
@@ -168,11 +167,10 @@ public final class Certificates {
    */
   public static Optional<String> commonName(X509Certificate certificate) {
     try {
-      List<Rdn> parts =
-          new ArrayList<>(new LdapName(certificate.getSubjectX500Principal().getName()).getRdns());
+      List<Rdn> parts = new LdapName(certificate.getSubjectX500Principal().getName()).getRdns();
       // A subject begins with its most general part, but some issuers write it backwards.
-      if (parts.isEmpty() || isTopLevel(parts.get(0)) || !isTopLevel(parts.get(parts.size() - 1))) {
-        Collections.reverse(parts);
+      if (parts.isEmpty() || isTopLevel(parts.getFirst()) || !isTopLevel(parts.getLast())) {
+        parts = parts.reversed();
       }
       for (Rdn part : parts) {
         Attribute name = part.toAttributes().get("CN");
@@ -183,7 +181,7 @@ public final class Certificates {
         }
       }
       return Optional.empty();
-    } catch (NamingException e) {
+    } catch (NamingException _) {
       return Optional.empty();
     }
   }
@@ -224,7 +222,7 @@ public final class Certificates {
       signature.initVerify(certificate.getPublicKey());
       signature.update(certificate.getSignature());
       return signature.verify(signed);
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException _) {
       return false;
     }
   }

@@ -108,7 +108,7 @@ public record TrustFile(Path file, String text) {
       return removed.containsAll(certificates())
           ? current
           : current.stripTrailing() + "\n" + without(removed);
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       return current;
     }
   }

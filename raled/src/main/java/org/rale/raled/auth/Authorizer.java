@@ -182,7 +182,7 @@ public record Authorizer(Access access) {
       if (access.gate.isBehindTable()
           && access.isRequired(client)
           && !(response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND)) {
-        access.gate.await(caller, RECHECK_MS, leftMs -> checked.accept(response), reply);
+        access.gate.await(caller, RECHECK_MS, _ -> checked.accept(response), reply);
       } else {
         checked.accept(response);
       }

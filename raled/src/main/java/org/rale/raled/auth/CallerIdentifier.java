@@ -108,7 +108,7 @@ public final class CallerIdentifier {
       }
     }
     return Certificates.commonName(shown)
-        .filter(name -> Certificates.isForClients(shown))
+        .filter(_ -> Certificates.isForClients(shown))
         .<Caller>map(Caller.User::ofCertificate)
         .orElse(Caller.NOBODY);
   }

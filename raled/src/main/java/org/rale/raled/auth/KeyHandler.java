@@ -14,7 +14,7 @@ import org.rale.request.Response.Failed;
 @FunctionalInterface
 public interface KeyHandler {
   KeyHandler NONE =
-      (caller, from, request, reply) ->
+      (_, _, _, reply) ->
           reply.accept(
               new AccessResponse.Refused(
                   Failed.of(

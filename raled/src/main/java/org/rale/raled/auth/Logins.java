@@ -89,7 +89,7 @@ final class Logins implements AutoCloseable {
       return;
     }
     if (wrong.has(wrongMark(login))) {
-      // It is asked again, since the password may be right by now.
+      // Read the users again, since the password may be right by now.
       refreshed(login, from, reply);
       return;
     }

@@ -67,7 +67,7 @@ final class Tokens {
             .withoutPadding()
             .encodeToString(user.getBytes(StandardCharsets.UTF_8));
     String claim = name + SEPARATOR + (clockMs.getAsLong() / 1_000 + LIFE_S);
-    return claim + SEPARATOR + signature(claim + secrets.get(0), key);
+    return claim + SEPARATOR + signature(claim + secrets.getFirst(), key);
   }
 
   /**
@@ -90,7 +90,7 @@ final class Tokens {
       name =
           new String(
               Base64.getUrlDecoder().decode(claim.substring(0, middle)), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       return null;
     }
     String shown = token.substring(end + 1);

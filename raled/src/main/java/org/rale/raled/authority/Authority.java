@@ -41,7 +41,7 @@ record Authority(X509Certificate certificate, String pem, Secret key, AuthorityC
                   new PemFile(file, pem).certificates(), new PemFile(keyFile, key).key())
               .orElseThrow(() ->
                   new BadValueException("It does not match the first certificate in " + file + "."))
-              .get(0);
+              .getFirst();
       return new Authority(
           certificate,
           pem,

@@ -59,7 +59,7 @@ record AuthorityChain(List<X509Certificate> certificates, long formerMembers) {
 
   /** Returns the certificate that servers go on presenting after later rotations. */
   X509Certificate newest() {
-    return certificates.get(0);
+    return certificates.getFirst();
   }
 
   String text() {

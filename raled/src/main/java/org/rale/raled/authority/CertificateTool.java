@@ -50,7 +50,7 @@ record CertificateTool(Path script) {
     Duration validity =
         Duration.between(
             certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());
-    // It may be a second short of whole days.
+    // The validity may be a second short of whole days.
     long days = validity.plusMinutes(1).toDays();
     return days == 0 ? validity : Duration.ofDays(days);
   }

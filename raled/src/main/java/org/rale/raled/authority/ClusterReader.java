@@ -112,7 +112,7 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
       Response.Value value =
           (Response.Value) ask(new Request.Get(key, /* local= */ false), READ_MS);
       return Optional.ofNullable(SharedNames.parse(value.value().toText()));
-    } catch (RefusalException e) {
+    } catch (RefusalException _) {
       return Optional.empty();
     }
   }

@@ -50,16 +50,16 @@ record KeyFiles(Path directory, CertificateTool tool) {
 
   /** Returns the valid certificates that were issued here. */
   ClientCertificates clientCertificates() throws IOException, BadValueException, RefusalException {
-    // Its message says how to put a missing key back.
+    // This read fails with a message that says how to put a missing key back.
     if (Files.notExists(file("ca.key"))) {
       var _ = Authority.read(file("ca.key"));
     }
     OwnAuthorities own = OwnAuthorities.read(directory);
     Set<String> unaffected = new TreeSet<>();
-    // They must go too, which locks out their clients.
+    // The parent authorities must go too, which locks out their clients.
     List<X509Certificate> others = new ArrayList<>(own.parentAuthorities());
     for (Map.Entry<Path, List<X509Certificate>> each : trustedChains(own.file()).entrySet()) {
-      X509Certificate certificate = each.getValue().get(0);
+      X509Certificate certificate = each.getValue().getFirst();
       if (isUsedHere(each.getKey()) || !own.haveIssued(each.getValue())) {
         unaffected.add(ClientCertificates.nameOf(certificate));
       } else if (!certificate.getNotAfter().toInstant().isBefore(Instant.now())) {
@@ -76,7 +76,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     Map<Path, List<X509Certificate>> found = new TreeMap<>();
     for (Path each : Renewal.certificatesBeside(authorities.file())) {
       List<X509Certificate> chain = certificates(each);
-      if (!Certificates.isAuthority(chain.get(0))
+      if (!Certificates.isAuthority(chain.getFirst())
           && trusted.path(chain, Instant.now()).isPresent()) {
         found.put(each, chain);
       }
@@ -112,7 +112,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     X509Certificate present =
         Certificates.ownFirst(certificates(file("ca.crt")), new PemFile(file("ca.key"), key).key())
             .orElseThrow(() -> new BadValueException(file("ca.key") + " does not match ca.crt."))
-            .get(0);
+            .getFirst();
     List<X509Certificate> chain =
         new ArrayList<>(AuthorityChain.of(present, directory).certificates());
     if (chain.size() >= AuthorityChain.MAX_CERTIFICATES && !force) {
@@ -136,7 +136,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
       Files.writeString(before.resolve("ca.key"), key, StandardCharsets.ISO_8859_1);
       tool.run(Map.of(), "authority", after.toString());
       String link = tool.run(Map.of(), "vouch", before.toString(), after.toString());
-      chain.add(0, new PemFile(after, link).certificates().get(0));
+      chain.addFirst(new PemFile(after, link).certificates().getFirst());
       return new Keys(
           Authority.text(after.resolve("ca.crt")) + AuthorityChain.pem(kept),
           new Secret(Authority.text(after.resolve("ca.key"))),
@@ -170,7 +170,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     writeMarked(own.file(), authorities(keys), own.certificates());
     for (Map.Entry<Path, List<X509Certificate>> each : trustedChains(own.file()).entrySet()) {
       if (isUsedHere(each.getKey()) && own.haveIssued(each.getValue())) {
-        var _ = tool.reissue(each.getKey(), each.getValue().get(0));
+        var _ = tool.reissue(each.getKey(), each.getValue().getFirst());
       }
     }
     List<String> secrets = secretsWithout(keys);
@@ -190,7 +190,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
   long formerMembers() {
     try {
       return AuthorityChain.formerMembersIn(Authority.text(file(AuthorityChain.FILE)));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return 0;
     }
   }

@@ -32,7 +32,7 @@ record MemberSurvey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
             client
                 .connect(address(member), TIMEOUT_MS)
                 .thenCompose(MemberSurvey::report)
-                .exceptionally(unreachable -> Optional.empty()));
+                .exceptionally(_ -> Optional.empty()));
       }
     }
     Map<Integer, NodeReport> reports = new HashMap<>(Map.of(self, own));
@@ -49,7 +49,7 @@ record MemberSurvey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
   private static CompletableFuture<Optional<NodeReport>> report(MemberConnection connection) {
     return connection
         .ask(new Request.ListNodes(), TIMEOUT_MS)
-        .whenComplete((list, failure) -> connection.close())
+        .whenComplete((_, _) -> connection.close())
         .thenApply(list -> NodeReport.of(connection.status(), list));
   }
 

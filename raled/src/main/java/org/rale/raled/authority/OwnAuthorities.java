@@ -41,8 +41,10 @@ record OwnAuthorities(TrustFile file, List<X509Certificate> certificates) {
       throws IOException, BadValueException {
     List<X509Certificate> all = file.certificates();
     return all.size() > 1 && Files.isReadable(key)
-        ? Certificates.ownFirst(all, new PemFile(key, Authority.text(key)).key()).orElse(all).get(0)
-        : all.get(0);
+        ? Certificates.ownFirst(all, new PemFile(key, Authority.text(key)).key())
+            .orElse(all)
+            .getFirst()
+        : all.getFirst();
   }
 
   private static boolean isRotating(Path secrets) throws IOException {
@@ -71,7 +73,7 @@ record OwnAuthorities(TrustFile file, List<X509Certificate> certificates) {
     List<X509Certificate> found = new ArrayList<>();
     for (X509Certificate own : certificates) {
       List<X509Certificate> chain = new ArrayList<>(all);
-      chain.add(0, own);
+      chain.addFirst(own);
       for (X509Certificate other : all) {
         if (!certificates.contains(other)
             && new Authorities(List.of(other)).path(chain, Instant.now()).isPresent()) {

@@ -111,7 +111,7 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
                       .formatted(down.id()))
               .orElse("choose another --name or address"));
     }
-    return found.isEmpty() ? null : found.get(0);
+    return found.isEmpty() ? null : found.getFirst();
   }
 
   private static boolean isOnHost(NodeInfo member, AccessRequest.Join join) {

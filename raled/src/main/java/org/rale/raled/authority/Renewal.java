@@ -46,7 +46,7 @@ public final class Renewal implements AutoCloseable {
   private final CertificateTool tool;
   private final Function<String, Optional<SharedNames>> sharedNames;
 
-  /** Its thread starts only if there is a key to watch. */
+  /** Runs the periodic checks. The thread starts only if there is a key to watch. */
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           new DefaultThreadFactory("rale-renewal", /* daemon= */ true));
@@ -111,7 +111,7 @@ public final class Renewal implements AutoCloseable {
             .ifPresent(cluster ->
                 sharedNames.apply(cluster).ifPresent(names -> wanted.put(cluster, names)));
       }
-    } catch (IOException | DirectoryIteratorException e) {
+    } catch (IOException | DirectoryIteratorException _) {
       // The check that follows reports this.
     }
     return wanted;
@@ -119,7 +119,7 @@ public final class Renewal implements AutoCloseable {
 
   private static Optional<X509Certificate> read(Path file) {
     try {
-      return Optional.of(new PemFile(file, Authority.text(file)).certificates().get(0));
+      return Optional.of(new PemFile(file, Authority.text(file)).certificates().getFirst());
     } catch (IOException | BadValueException e) {
       log.debug("not renewing {}", file, e);
       return Optional.empty();
@@ -150,8 +150,8 @@ public final class Renewal implements AutoCloseable {
       fields =
           List.of(
               Field.of(FIELD, "failing"),
-              Field.of(FIELD + "_problem", problems.get(0).replace(",", "")));
-      warn(problems.get(0), now);
+              Field.of(FIELD + "_problem", problems.getFirst().replace(",", "")));
+      warn(problems.getFirst(), now);
     }
     return fields;
   }
@@ -186,7 +186,7 @@ public final class Renewal implements AutoCloseable {
     if ((now.isBefore(begin) || now.isAfter(end.minus(life.dividedBy(3))) || otherNames.isPresent())
         && certificate.getBasicConstraints() < 0
         && authority.haveIssued(List.of(certificate))) {
-      // Its messages say more than the script's.
+      // If the key is unreadable, this read explains why better than the script would.
       var _ = Authority.read(key);
       try {
         log.info(

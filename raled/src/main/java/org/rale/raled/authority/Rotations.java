@@ -224,7 +224,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     try {
       thread.execute(FatalErrors.guarded(task));
       return true;
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       return false;
     }
   }
@@ -294,8 +294,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       log.info("rotated the certificate authority and the secret on all members");
       return "the certificate authority and the secret were replaced on all members. Clients can use their ca.crt until %s, but should get %s: until they do, a former member could pose as a server to them"
           .formatted(
-              LocalDate.ofInstant(
-                  chain.get(chain.size() - 1).getNotAfter().toInstant(), ZoneOffset.UTC),
+              LocalDate.ofInstant(chain.getLast().getNotAfter().toInstant(), ZoneOffset.UTC),
               own.directory().resolve("ca.crt"));
     } catch (IOException | BadValueException e) {
       throw RefusalException.unusableKeys(e);

@@ -34,7 +34,7 @@ record ServerCertificate(String cluster, List<String> sharedNames) {
       return alternatives == null || !Text.isName(cluster)
           ? Optional.empty()
           : Optional.of(new ServerCertificate(cluster, shared(alternatives)));
-    } catch (CertificateParsingException e) {
+    } catch (CertificateParsingException _) {
       return Optional.empty();
     }
   }

@@ -20,7 +20,7 @@ public record AuthoredConfig(Loaded loaded, Optional<Owner> author) {
     Optional<Owner> author;
     try {
       author = Owner.authorOf(file);
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The reader explains better why a file can't be opened.
       return refused(file, ConfigReader.read(file, environment));
     }
@@ -29,7 +29,7 @@ public record AuthoredConfig(Loaded loaded, Optional<Owner> author) {
       return author.equals(Owner.authorOf(file))
           ? new AuthoredConfig(loaded, author)
           : refused(file, loaded);
-    } catch (IOException e) {
+    } catch (IOException _) {
       return refused(file, loaded);
     }
   }

@@ -70,7 +70,7 @@ public final class CertificateRenewal {
             new SecuritySettings(found, old.secrets(), old.requireAuth(), old.allowPlain()));
     Optional<String> objection = Reload.objection(config, next, now);
     if (objection.isPresent()) {
-      Place place = new Place(files.get(0).toString(), 0);
+      Place place = new Place(files.getFirst().toString(), 0);
       return refused(
           List.of(
               ConfigProblem.error(place, "the new certificate " + objection.get(), null, null)));

@@ -105,7 +105,7 @@ public record ForeignConfig(Owner author, boolean detached) {
           && !new TrustFile(ca, Files.readString(ca, StandardCharsets.ISO_8859_1))
               .generated()
               .isEmpty();
-    } catch (BadValueException e) {
+    } catch (BadValueException _) {
       return false;
     }
   }

@@ -58,7 +58,7 @@ record SecurityReader(Settings settings, List<ConfigProblem> problems) {
   static Optional<TlsCredentials> readTls(Settings settings, List<ConfigProblem> problems) {
     return new SecurityReader(settings, problems)
         .tls()
-        .filter(tls -> !ConfigProblem.anyError(problems));
+        .filter(_ -> !ConfigProblem.anyError(problems));
   }
 
   private Optional<TlsCredentials> tls() {
@@ -200,7 +200,7 @@ record SecurityReader(Settings settings, List<ConfigProblem> problems) {
                       + (key.equals(SHARED_SECRET_FILE) ? "the secret." : "a private key."),
                   "Run: " + command));
       return true;
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       fail(
           settings.firstPlace(key),
           "file " + file + " does not exist",

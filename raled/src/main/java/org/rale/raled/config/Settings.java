@@ -66,7 +66,7 @@ record Settings(Map<String, Given> given) {
   /** Returns these settings, but with the other settings' value of one key. */
   Settings with(ConfigKey<?> key, Settings other) {
     Map<String, Given> merged = new LinkedHashMap<>(given);
-    merged.compute(key.name(), (name, old) -> other.given.get(name));
+    merged.compute(key.name(), (name, _) -> other.given.get(name));
     return new Settings(merged);
   }
 }

@@ -9,7 +9,7 @@ import org.rale.settings.Kind;
 final class SharedSecretValue {
   static final String HINT = "Generate a secret with: openssl rand -hex 32";
 
-  /** Its errors never quote the text. */
+  /** Parses the value, with errors that never quote the secret. */
   static final Kind<Optional<SharedSecret>> KIND =
       new Kind<>(
           "a string of at most " + SharedSecret.MAX_CHARS + " characters",

@@ -86,10 +86,10 @@ public final class GrpcWarmup {
    */
   private void batch(EtcdServer server, Access access) {
     SessionFactory sessions =
-        new SessionFactory(access, id -> this::answer, MEMORY_BYTES, System::nanoTime);
+        new SessionFactory(access, _ -> this::answer, MEMORY_BYTES, System::nanoTime);
     EmbeddedChannel connection = new EmbeddedChannel();
     try {
-      sessions.open(connection, /* pipelined= */ false, Caller.NODE, secret -> Optional.empty());
+      sessions.open(connection, /* pipelined= */ false, Caller.NODE, _ -> Optional.empty());
       server.acceptGrpc(connection, preface());
       connection.runPendingTasks();
       for (int i = 0; i < CALLS_PER_BATCH; i += 2) {

@@ -112,7 +112,7 @@ record HealthRoutes(RequestHandler requests, EtcdNode node) {
   private static Map<String, List<String>> parameters(FullHttpRequest request) {
     try {
       return new QueryStringDecoder(request.uri()).parameters();
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       return Map.of();
     }
   }

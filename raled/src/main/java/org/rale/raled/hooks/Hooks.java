@@ -25,7 +25,8 @@ public final class Hooks {
 
   private final String nodeName;
   private final String clusterName;
-  private final Thread thread = new Thread(this::run, "rale-hooks");
+  private final Thread thread =
+      Thread.ofPlatform().name("rale-hooks").daemon().unstarted(this::run);
   private volatile HookCommands commands;
   private volatile @Nullable HookState latest;
   private volatile boolean ending;
@@ -40,7 +41,6 @@ public final class Hooks {
     this.nodeName = nodeName;
     this.clusterName = clusterName;
     this.commands = commands;
-    thread.setDaemon(true);
   }
 
   /** Starts the hook thread. Earlier changes are reported too. */
@@ -104,7 +104,7 @@ public final class Hooks {
       if (last != null) {
         roleHook.runIfChanged(commands.onRoleChange(), last.stopped());
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       log.warn("killed the running hook because raled is shutting down");
     }
   }

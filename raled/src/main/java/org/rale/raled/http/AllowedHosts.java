@@ -49,7 +49,7 @@ public final class AllowedHosts {
   private static String machineName() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return "localhost";
     }
   }

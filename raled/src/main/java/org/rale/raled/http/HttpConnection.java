@@ -164,7 +164,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   static void refuseUnread(ChannelHandlerContext ctx, HttpResponseStatus status, String json) {
     FullHttpResponse response = HttpResponder.response(status, HttpResponder.JSON, json);
     HttpUtil.setKeepAlive(response, false);
-    ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
+    ctx.writeAndFlush(response).addListener(_ -> Linger.begin(ctx.channel()));
   }
 
   @Override

@@ -119,7 +119,7 @@ public final class HttpGate {
           ? null
           : new AccessRequest.Login(
               text.substring(0, colon), new Secret(text.substring(colon + 1)));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       return null;
     }
   }

@@ -61,7 +61,7 @@ public final class HttpPort {
    * Creates a port that answers under any host name. Its routes must neither show nor change data.
    */
   public HttpPort(Function<String, @Nullable Route> routes, BodyLimit limit, Protocol http2) {
-    this(routes, name -> true, limit, http2);
+    this(routes, _ -> true, limit, http2);
   }
 
   /**

@@ -237,12 +237,12 @@ public final class HttpResponder {
       setKeepAlive(response, stay);
     }
     // The next request waits for this write, so a client that does not read holds one response.
-    ChannelFutureListener next = written -> done.run();
+    ChannelFutureListener next = _ -> done.run();
     send(last, heldBytes).addListener(stay ? next : ChannelFutureListener.CLOSE);
   }
 
   private ChannelFuture send(Object message, long heldBytes) {
-    return ctx.writeAndFlush(message).addListener(written -> session.replyMemory().add(-heldBytes));
+    return ctx.writeAndFlush(message).addListener(_ -> session.replyMemory().add(-heldBytes));
   }
 
   private static void setKeepAlive(HttpResponse response, boolean stay) {

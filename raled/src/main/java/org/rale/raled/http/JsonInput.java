@@ -49,7 +49,7 @@ public final class JsonInput {
                   .build())
           // The table of names would keep clients' input in memory.
           .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
-          // It refuses the largest exponents of a BigDecimal.
+          // The fast parser refuses the largest exponents of a BigDecimal.
           .disable(StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER)
           // The default pool never gives its buffers up, even when memory is short.
           .recyclerPool(JsonRecyclerPools.threadLocalPool())
@@ -96,7 +96,7 @@ public final class JsonInput {
         values.add(reader.read(parser));
       }
       return values;
-    } catch (IOException | JacksonIOException | NumberFormatException e) {
+    } catch (IOException | JacksonIOException | NumberFormatException _) {
       throw new MalformedException("malformed JSON");
     } catch (JacksonException e) {
       // Jackson appends details about itself in parentheses or after a colon.
@@ -122,10 +122,10 @@ public final class JsonInput {
   public static Optional<ObjectNode> object(String text) {
     try {
       List<JsonNode> values = values(text, 2);
-      return values.size() == 1 && values.get(0) instanceof ObjectNode object
+      return values.size() == 1 && values.getFirst() instanceof ObjectNode object
           ? Optional.of(object)
           : Optional.empty();
-    } catch (MalformedException e) {
+    } catch (MalformedException _) {
       return Optional.empty();
     }
   }

@@ -24,7 +24,7 @@ public final class BindAddress {
         .filter(address -> !address.isLoopbackAddress() && isOfThisMachine(address))
         .findFirst()
         .or(() -> addresses.stream().filter(InetAddress::isLoopbackAddress).findFirst())
-        .orElse(addresses.get(0));
+        .orElse(addresses.getFirst());
   }
 
   /**
@@ -79,7 +79,7 @@ public final class BindAddress {
   private static boolean isOfThisMachine(InetAddress address) {
     try {
       return NetworkInterface.getByInetAddress(address) != null;
-    } catch (SocketException e) {
+    } catch (SocketException _) {
       return false;
     }
   }

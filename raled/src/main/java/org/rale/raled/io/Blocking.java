@@ -23,10 +23,10 @@ public final class Blocking {
   public static <T> @Nullable T await(CompletableFuture<T> result, int timeoutMs) {
     try {
       return result.get(timeoutMs, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return null;
-    } catch (ExecutionException | TimeoutException e) {
+    } catch (ExecutionException | TimeoutException _) {
       return null;
     }
   }

@@ -12,8 +12,8 @@ public final class ChannelTimers {
   /** Runs the work on the connection's event loop, unless the connection is closed before. */
   public static void schedule(Channel connection, long delayMs, Runnable work) {
     Future<?> timer = connection.eventLoop().schedule(work, delayMs, TimeUnit.MILLISECONDS);
-    ChannelFutureListener cancel = closed -> timer.cancel(false);
+    ChannelFutureListener cancel = _ -> timer.cancel(false);
     connection.closeFuture().addListener(cancel);
-    timer.addListener(done -> connection.closeFuture().removeListener(cancel));
+    timer.addListener(_ -> connection.closeFuture().removeListener(cancel));
   }
 }

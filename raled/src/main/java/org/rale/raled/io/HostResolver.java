@@ -54,9 +54,9 @@ public final class HostResolver implements AutoCloseable {
         Answer found = lookUp(host);
         loop.execute(() -> answer.accept(found));
       });
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       answer.accept(new Answer.Unknown("too many lookups are waiting for the name server"));
-    } catch (OutOfMemoryError e) {
+    } catch (OutOfMemoryError _) {
       // Thrown as "unable to create native thread". The caller tries again later.
       answer.accept(new Answer.Unknown("could not start a thread to query the name server"));
     }
@@ -65,7 +65,7 @@ public final class HostResolver implements AutoCloseable {
   private static Answer lookUp(String host) {
     try {
       return new Answer.Found(List.of(InetAddress.getAllByName(host)));
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return new Answer.Unknown("host name \"" + host + "\" is not known to the name server");
     }
   }

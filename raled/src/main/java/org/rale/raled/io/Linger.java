@@ -24,7 +24,7 @@ public final class Linger {
         duplex.shutdownOutput();
       } else {
         // A TLS client treats a close without close_notify as a truncation attack.
-        tls.closeOutbound().addListener(done -> duplex.shutdownOutput());
+        tls.closeOutbound().addListener(_ -> duplex.shutdownOutput());
       }
       channel.config().setAutoRead(true);
       channel.eventLoop().schedule(() -> channel.close(), LINGER_MS, TimeUnit.MILLISECONDS);

@@ -33,7 +33,7 @@ final class NativeDirectory {
       } finally {
         Files.delete(probe);
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -66,10 +66,10 @@ public final class AnonymousConnections {
     Group group = new Group(gate, slot, ClientHost.key(connection.remoteAddress()));
     Entry entry = new Entry(this, group, connection, leave);
     synchronized (this) {
-      groups.computeIfAbsent(group, first -> new LinkedHashSet<>()).add(entry);
+      groups.computeIfAbsent(group, _ -> new LinkedHashSet<>()).add(entry);
     }
     connection.attr(ENTRY).set(entry);
-    connection.closeFuture().addListener(done -> remove(entry));
+    connection.closeFuture().addListener(_ -> remove(entry));
   }
 
   /** Called when the connection has shown a valid password, token, certificate or secret. */
@@ -141,7 +141,7 @@ public final class AnonymousConnections {
     if (largest.isEmpty()) {
       return null;
     }
-    Entry oldest = largest.get(0);
+    Entry oldest = largest.getFirst();
     remove(oldest);
     return oldest;
   }

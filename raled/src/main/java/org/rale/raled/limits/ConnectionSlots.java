@@ -31,7 +31,7 @@ public record ConnectionSlots(int served, int late) {
   public static ConnectionSlots within(int descriptors) {
     int free = Math.max(0, descriptors - OPEN_AT_START);
     int clients = free - Math.min(RESERVED_FOR_NODE, free / 2);
-    int late = Math.max(1, Math.min(MAX_LATE, clients / 8));
+    int late = Math.clamp(clients / 8, 1, MAX_LATE);
     return new ConnectionSlots(Math.max(1, clients - 2 * late), late);
   }
 

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ public final class FairQueue {
   private final int maxOfHost;
 
   /** In the order of their turns. */
-  private final Map<String, Deque<Runnable>> hosts = new LinkedHashMap<>();
+  private final SequencedMap<String, Deque<Runnable>> hosts = new LinkedHashMap<>();
 
   /**
    * @param thread does the work, and refuses none
@@ -45,17 +46,16 @@ public final class FairQueue {
           : waiting.size() >= maxOfHost) {
         return false;
       }
-      hosts.computeIfAbsent(host, first -> new ArrayDeque<>()).add(task);
+      hosts.computeIfAbsent(host, _ -> new ArrayDeque<>()).add(task);
     }
     thread.execute(() -> next().run());
     return true;
   }
 
   private synchronized Runnable next() {
-    Map.Entry<String, Deque<Runnable>> first = hosts.entrySet().iterator().next();
+    Map.Entry<String, Deque<Runnable>> first = hosts.pollFirstEntry();
     String host = first.getKey();
     Deque<Runnable> waiting = first.getValue();
-    hosts.remove(host);
     if (waiting.size() > 1) {
       hosts.put(host, waiting);
     }

@@ -27,7 +27,7 @@ public final class HandshakeThread {
     return step -> {
       // A closed connection must not keep its memory until its turn.
       FutureTask<Void> task = new FutureTask<>(FatalErrors.guarded(step), null);
-      connection.closeFuture().addListener(closed -> task.cancel(false));
+      connection.closeFuture().addListener(_ -> task.cancel(false));
       STEPS.offer(connection.remoteAddress(), task);
     };
   }

@@ -33,7 +33,7 @@ public final class MemoryPool {
     this.limit = limit;
     // The default of max_connections, on two ports.
     long perConnection = limit / (2 * ClientLimits.DEFAULT_CONNECTIONS);
-    this.maxSmallBytes = Math.max(8 << 10, Math.min(64 << 10, perConnection));
+    this.maxSmallBytes = Math.clamp(perConnection, 8 << 10, 64 << 10);
   }
 
   /** Changes the limit, up to the one that the pool was created with. */

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -21,7 +21,7 @@ public final class RecentHosts {
   private final LongSupplier nanoClock;
 
   /** When each host was last seen, the latest last. */
-  private final Map<String, Long> seen = new LinkedHashMap<>();
+  private final SequencedMap<String, Long> seen = new LinkedHashMap<>();
 
   public RecentHosts(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -30,10 +30,9 @@ public final class RecentHosts {
   /** Takes note of a client. */
   public synchronized void add(SocketAddress client) {
     String host = ConnectionFailureLog.host(client);
-    seen.remove(host);
-    seen.put(host, nanoClock.getAsLong());
+    seen.putLast(host, nanoClock.getAsLong());
     if (seen.size() > MAX_HOSTS) {
-      seen.remove(seen.keySet().iterator().next());
+      seen.pollFirstEntry();
     }
   }
 
@@ -57,7 +56,7 @@ public final class RecentHosts {
     seen.values().removeIf(nanos -> now - nanos > MEMORY_NANOS);
     List<String> hosts = new ArrayList<>();
     seen.forEach((host, nanos) ->
-        hosts.add(0, host + " (" + TimeUnit.NANOSECONDS.toSeconds(now - nanos) + " s ago)"));
+        hosts.addFirst(host + " (" + TimeUnit.NANOSECONDS.toSeconds(now - nanos) + " s ago)"));
     return String.join("; ", hosts);
   }
 }

@@ -182,7 +182,7 @@ final class Acceptor {
     CountedConnection(Channel channel, ConnectionGate gate, ConnectionGate.Verdict verdict) {
       this.gate = gate;
       this.verdict = verdict;
-      channel.closeFuture().addListener(done -> leave());
+      channel.closeFuture().addListener(_ -> leave());
     }
 
     private boolean isLocal() {
@@ -314,7 +314,7 @@ final class Acceptor {
         return false;
       }
       AnonymousConnections.tookReserve(ctx.channel());
-      ctx.channel().closeFuture().addListener(done -> gate.giveReserve());
+      ctx.channel().closeFuture().addListener(_ -> gate.giveReserve());
       return true;
     }
 

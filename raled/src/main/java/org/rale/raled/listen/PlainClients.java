@@ -33,7 +33,7 @@ public final class PlainClients {
     open.put(channel, refused ? Optional.empty() : Optional.ofNullable(channel.remoteAddress()));
     channel
         .closeFuture()
-        .addListener(closed -> {
+        .addListener(_ -> {
           open.getOrDefault(channel, Optional.empty()).ifPresent(served::add);
           open.remove(channel);
         });

@@ -59,7 +59,7 @@ final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {
                 HttpResponseStatus.BAD_REQUEST, "text/plain", MESSAGE + ": use https://\n");
     HttpUtil.setKeepAlive(response, false);
     ctx.pipeline().addLast(new HttpResponseEncoder());
-    ctx.channel().writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
+    ctx.channel().writeAndFlush(response).addListener(_ -> Linger.begin(ctx.channel()));
   }
 
   @Override

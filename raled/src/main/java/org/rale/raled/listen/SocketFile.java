@@ -102,7 +102,7 @@ final class SocketFile {
     try {
       Files.deleteIfExists(socket);
       Files.deleteIfExists(directory);
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The empty private directory stays behind and does no harm.
     }
   }
@@ -113,8 +113,8 @@ final class SocketFile {
       if (fileKey != null && fileKey.equals(attributes(path).fileKey())) {
         Files.delete(path);
       }
-    } catch (IOException e) {
-      // It is gone already, or may no longer be removed. The next start checks the path again.
+    } catch (IOException _) {
+      // The file is gone already, or can't be removed. The next start checks the path again.
     }
   }
 
@@ -122,7 +122,7 @@ final class SocketFile {
     BasicFileAttributes found;
     try {
       found = attributes(path);
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return;
     } catch (IOException e) {
       throw failed("could not inspect it", e);
@@ -138,8 +138,8 @@ final class SocketFile {
       if (found.fileKey().equals(attributes(path).fileKey())) {
         Files.delete(path);
       }
-    } catch (NoSuchFileException e) {
-      // Its owner has removed it in the meantime.
+    } catch (NoSuchFileException _) {
+      // The socket's owner has removed it in the meantime.
     } catch (IOException e) {
       throw leftBehind("could not remove a stale socket", e);
     }
@@ -160,7 +160,7 @@ final class SocketFile {
       // open.
       probe.configureBlocking(false);
       probe.connect(UnixDomainSocketAddress.of(path));
-    } catch (ConnectException e) {
+    } catch (ConnectException _) {
       return;
     } catch (IOException e) {
       throw leftBehind(

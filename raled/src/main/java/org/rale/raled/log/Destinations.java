@@ -76,7 +76,7 @@ final class Destinations {
         log.destination() == LogDestination.FILE
             ? file.toString()
             : log.destination().name().toLowerCase(Locale.ROOT);
-    return opened.computeIfAbsent(name, absent -> async(name, target(log, file)));
+    return opened.computeIfAbsent(name, _ -> async(name, target(log, file)));
   }
 
   private Appender<ILoggingEvent> target(LogConfig log, Path file) {

@@ -27,7 +27,7 @@ final class LogFile extends RollingFileAppender<ILoggingEvent> {
     if (getOutputStream() == null) {
       try {
         openFile(getFile());
-      } catch (IOException e) {
+      } catch (IOException _) {
         return;
       }
     }

@@ -69,7 +69,7 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
     datagram.clear().put(bytes, 0, Math.min(bytes.length, MAX_BYTES));
     try {
       send();
-    } catch (IOException e) {
+    } catch (IOException _) {
       sendAgain();
     }
   }

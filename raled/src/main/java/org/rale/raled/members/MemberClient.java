@@ -136,7 +136,7 @@ public final class MemberClient implements AutoCloseable {
                       connection.addTo(channel);
                     }
                   })
-              .connect(addresses.get(0), server.port());
+              .connect(addresses.getFirst(), server.port());
       connecting.addListener(done -> {
         if (!done.isSuccess()) {
           tryNext(addresses, new IOException(ConnectErrors.describe(done.cause()), done.cause()));

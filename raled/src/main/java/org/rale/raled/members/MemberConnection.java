@@ -73,7 +73,7 @@ public final class MemberConnection implements AutoCloseable {
       send(
           RequestWriter.toJson(login.get(), OptionalInt.of(LOGIN_TIMEOUT_MS)),
           LOGIN_TIMEOUT_MS,
-          new Pending(ignored -> greet(Optional.empty(), timeoutMs, done, failed), failed));
+          new Pending(_ -> greet(Optional.empty(), timeoutMs, done, failed), failed));
     } else {
       ask(
           new Request.Status(),
@@ -170,7 +170,7 @@ public final class MemberConnection implements AutoCloseable {
     // The write completes after the handshakes of the layers, which have their own deadlines.
     channel()
         .writeAndFlush(Unpooled.wrappedBuffer(json, new byte[] {'\n'}))
-        .addListener(sent -> ChannelTimers.schedule(channel(), timeoutMs + MARGIN_MS, expire));
+        .addListener(_ -> ChannelTimers.schedule(channel(), timeoutMs + MARGIN_MS, expire));
   }
 
   private void fail(String message, @Nullable Throwable cause) {

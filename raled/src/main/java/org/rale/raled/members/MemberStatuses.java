@@ -134,14 +134,14 @@ public final class MemberStatuses implements AutoCloseable {
             client
                 .connect(MemberAddress.of(member), REPLY_TIMEOUT_MS)
                 .thenCompose(MemberStatuses::report)
-                .exceptionally(unreachable -> Optional.empty())
+                .exceptionally(_ -> Optional.empty())
                 .thenAccept(report -> store(member.id(), report)));
   }
 
   private static CompletableFuture<Optional<NodeReport>> report(MemberConnection connection) {
     return connection
         .ask(new Request.ListNodes(), REPLY_TIMEOUT_MS)
-        .whenComplete((list, failure) -> connection.close())
+        .whenComplete((_, _) -> connection.close())
         .thenApply(list -> NodeReport.of(connection.status(), list));
   }
 
@@ -149,7 +149,7 @@ public final class MemberStatuses implements AutoCloseable {
     if (report.isPresent()) {
       entries.put(nodeId, new Entry(report.get(), System.nanoTime(), false));
     } else {
-      entries.computeIfPresent(nodeId, (id, old) -> new Entry(old.report, old.nanos, true));
+      entries.computeIfPresent(nodeId, (_, old) -> new Entry(old.report, old.nanos, true));
     }
   }
 

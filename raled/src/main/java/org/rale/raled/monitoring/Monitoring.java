@@ -24,8 +24,8 @@ public final class Monitoring implements AutoCloseable {
   /** The route of a path, or null. */
   public @Nullable Route route(String path) {
     return switch (path) {
-      case "/ready" -> Route.get((request, answer) -> probes.ready(answer));
-      case "/leader" -> Route.get((request, answer) -> probes.leader(answer));
+      case "/ready" -> Route.get((_, answer) -> probes.ready(answer));
+      case "/leader" -> Route.get((_, answer) -> probes.leader(answer));
       case "/metrics", RestApi.PATH + "metrics" -> Route.get(scrapes::serve);
       default -> api.route(path);
     };

@@ -206,7 +206,7 @@ final class PostgresSnapshots {
       }
       cluster
           .lastPromotion()
-          .filter(last -> !cluster.follows())
+          .filter(_ -> !cluster.follows())
           .ifPresent(last -> {
             number(
                 Gauge.LAST_PROMOTION_TIMESTAMP_SECONDS,

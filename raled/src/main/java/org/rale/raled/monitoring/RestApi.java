@@ -89,14 +89,14 @@ final class RestApi {
   private Route.@Nullable Endpoint read(String path) {
     return switch (path) {
       case PATH + "status" ->
-          (request, answer) ->
+          (_, answer) ->
               probes.ask(answer.session(), new Request.Status(), status -> reply(answer, status));
       case PATH + "health" ->
-          (request, answer) -> probes.read(answer.session(), health -> reply(answer, health));
-      case PATH + "nodes" -> (request, answer) -> nodes(answer, any -> true);
+          (_, answer) -> probes.read(answer.session(), health -> reply(answer, health));
+      case PATH + "nodes" -> (_, answer) -> nodes(answer, _ -> true);
       default ->
           path.startsWith(NODE)
-              ? (request, answer) -> nodes(answer, member -> path.equals(NODE + member.id()))
+              ? (_, answer) -> nodes(answer, member -> path.equals(NODE + member.id()))
               : null;
     };
   }
@@ -115,7 +115,7 @@ final class RestApi {
               ? new Change(
                   HttpMethod.DELETE,
                   "ralectrl REMOVE ID",
-                  (request, answer) ->
+                  (_, answer) ->
                       submit(
                           "REMOVE " + path.substring(NODE.length()), Request.Remove.class, answer))
               : null;
@@ -124,7 +124,7 @@ final class RestApi {
 
   private Change post(String command, Request change) {
     return new Change(
-        HttpMethod.POST, command, (request, answer) -> submit(change, CHANGE_TIMEOUT_MS, answer));
+        HttpMethod.POST, command, (_, answer) -> submit(change, CHANGE_TIMEOUT_MS, answer));
   }
 
   private void nodes(HttpResponder answer, Predicate<NodeInfo> wanted) {

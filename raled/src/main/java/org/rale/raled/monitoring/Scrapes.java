@@ -55,7 +55,7 @@ final class Scrapes implements AutoCloseable {
     boolean withKeys = readsKeys.test(answer);
     try {
       writer.execute(() -> writeNow(metrics, withKeys, accept, answer));
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       Probes.answer(answer, false, "too many concurrent requests for metrics");
     }
   }

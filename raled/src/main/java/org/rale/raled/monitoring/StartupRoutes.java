@@ -52,16 +52,16 @@ public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
     }
     return switch (path) {
       case "/health" ->
-          Route.get((request, answer) ->
+          Route.get((_, answer) ->
               answer.whole(
                   HttpResponseStatus.SERVICE_UNAVAILABLE,
                   HttpResponder.JSON,
                   "{\"health\":\"false\"}"));
       // A liveness probe must not restart a node that reads a large file.
       case "/livez", "/livez/serializable_read" ->
-          Route.get((request, answer) -> Probes.answer(answer, true, "ok"));
+          Route.get((_, answer) -> Probes.answer(answer, true, "ok"));
       case "/ready", "/readyz", "/leader" ->
-          Route.get((request, answer) -> Probes.answer(answer, false, refusal.get().text()));
+          Route.get((_, answer) -> Probes.answer(answer, false, refusal.get().text()));
       default -> CLOSED;
     };
   }

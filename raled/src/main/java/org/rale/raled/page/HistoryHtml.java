@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -97,8 +96,7 @@ record HistoryHtml(Html html, PostgresCluster cluster, ZonedDateTime at) {
               /* failover= */ false));
     }
     rows.sort(Comparator.comparingLong(Row::epochMs));
-    Collections.reverse(rows);
-    return rows;
+    return rows.reversed();
   }
 
   private static String withoutStandby(Incident period) {

@@ -75,7 +75,7 @@ final class OverviewHtml {
   }
 
   private String headline() {
-    return isWell() ? "All is well" : overview.findings().get(0).headline();
+    return isWell() ? "All is well" : overview.findings().getFirst().headline();
   }
 
   /** The headline tells whether the cluster needs attention. */
@@ -88,7 +88,7 @@ final class OverviewHtml {
           headline(),
           summary());
     } else {
-      Finding worst = rest.get(0);
+      Finding worst = rest.getFirst();
       rest = rest.subList(1, rest.size());
       html.add(
           "<section class=\"answer {}\"><div role=\"status\"><h1>{}</h1></div>",
@@ -168,7 +168,7 @@ final class OverviewHtml {
     if (overview.postgres().size() != 1) {
       return;
     }
-    PostgresCluster cluster = overview.postgres().get(0);
+    PostgresCluster cluster = overview.postgres().getFirst();
     html.add("<dl class=\"figures\">");
     if (cluster.follows()) {
       figure(
@@ -196,13 +196,13 @@ final class OverviewHtml {
           "Failover",
           "ready",
           candidates.size() == 1
-              ? "to " + candidates.get(0)
+              ? "to " + candidates.getFirst()
               : "to one of " + candidates.size() + " standbys");
     }
     Instant now = overview.at().toInstant();
     cluster.history().stream()
         .filter(each -> each.isRecentFailover(now))
-        .reduce((earlier, later) -> later)
+        .reduce((_, later) -> later)
         .ifPresent(each ->
             figure(
                 "Last failover",

@@ -110,7 +110,7 @@ public final class Page implements AutoCloseable {
   }
 
   private Route live(Function<State, String> body) {
-    return Route.get((request, answer) ->
+    return Route.get((_, answer) ->
         recent
             .get()
             .thenAcceptAsync(
@@ -120,7 +120,7 @@ public final class Page implements AutoCloseable {
 
   /** A new version of the program has other addresses for its files, so browsers may keep them. */
   private static Route file(String content, String type) {
-    return Route.get((request, answer) ->
+    return Route.get((_, answer) ->
         answer.whole(HttpResponseStatus.OK, headers(type, "max-age=31536000, immutable"), content));
   }
 

@@ -49,10 +49,10 @@ final class PostgresDiagnosis {
       for (String note : server.notes()) {
         if (member != null && note.equals(member.pendingRestartNote())) {
           restarts
-              .computeIfAbsent(member.pendingRestart(), key -> new ArrayList<>())
+              .computeIfAbsent(member.pendingRestart(), _ -> new ArrayList<>())
               .add(server.name());
         } else {
-          notes.computeIfAbsent(note, key -> new ArrayList<>()).add(server.name());
+          notes.computeIfAbsent(note, _ -> new ArrayList<>()).add(server.name());
         }
       }
     }
@@ -94,7 +94,7 @@ final class PostgresDiagnosis {
 
   /** The headline names the cause, unless applications cannot write: that comes first. */
   private static Finding finding(PostgresCluster cluster, String name, Cause cause) {
-    Problem worst = new Diagnosis(cause.problems()).problems().get(0);
+    Problem worst = new Diagnosis(cause.problems()).problems().getFirst();
     List<String> servers =
         cause.problems().stream()
             .filter(each -> each.code() == worst.code() && !each.subject().isEmpty())

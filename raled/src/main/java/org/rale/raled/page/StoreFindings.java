@@ -39,7 +39,7 @@ final class StoreFindings {
    * warning, and shows the consequences instead of DOCTOR's message.
    */
   private static Finding finding(List<Finding> group, boolean postgres) {
-    Finding first = group.get(0);
+    Finding first = group.getFirst();
     return new Finding(
         switch (first.level()) {
           case BROKEN -> Finding.Level.BROKEN;

@@ -121,7 +121,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
 
   private static void add(Map<String, List<Span>> terms, String server, Span term) {
     if (!server.isEmpty()) {
-      terms.computeIfAbsent(server, name -> new ArrayList<>()).add(term);
+      terms.computeIfAbsent(server, _ -> new ArrayList<>()).add(term);
     }
   }
 
@@ -152,7 +152,7 @@ record Timeline(PostgresCluster cluster, Window window, long now) {
   }
 
   private double percent(long time) {
-    return Math.max(0, Math.min(100, 100 - 100.0 * (now - time) / window.ms));
+    return Math.clamp(100 - 100.0 * (now - time) / window.ms, 0, 100);
   }
 
   private static String text(double percent) {

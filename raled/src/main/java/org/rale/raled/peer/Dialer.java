@@ -97,7 +97,7 @@ final class Dialer {
   Dialer(Member member, List<Location> locations, Environment environment, RandomGenerator random) {
     this.member = member;
     this.routes = locations.stream().map(PeerRoute::new).toList();
-    this.route = routes.get(0);
+    this.route = routes.getFirst();
     this.environment = environment;
     this.backoff = new Backoff(random);
   }
@@ -126,8 +126,8 @@ final class Dialer {
       return false;
     }
     member = next;
-    Location first = locations.get(0);
-    if (!first.equals(routes.get(0).location) && !first.equals(route.location)) {
+    Location first = locations.getFirst();
+    if (!first.equals(routes.getFirst().location) && !first.equals(route.location)) {
       return isLinked() && !hasOtherLink;
     }
     List<PeerRoute> before = routes;

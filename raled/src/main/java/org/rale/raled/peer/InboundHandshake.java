@@ -77,7 +77,7 @@ final class InboundHandshake extends LinkHandshake {
   private void refuseTwin(LinkHandler handler, Identity caller, Refused refused) {
     handler.refuse(
         refused,
-        (parting, reply) -> {
+        (_, reply) -> {
           if (reply.orElse(null) instanceof History history
               && caller.clusterId() == refused.sender().clusterId()) {
             passOn(handler.channel(), caller, history.by(History.Path.CALL));

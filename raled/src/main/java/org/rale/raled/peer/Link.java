@@ -224,7 +224,7 @@ final class Link {
     Batch batch = new Batch(unflushed, unflushedBytes);
     unflushed = new ArrayList<>();
     unflushedBytes = 0;
-    channel.writeAndFlush(batch).addListener(done -> queuedBytes.addAndGet(-batch.bytes()));
+    channel.writeAndFlush(batch).addListener(_ -> queuedBytes.addAndGet(-batch.bytes()));
   }
 
   void close() {

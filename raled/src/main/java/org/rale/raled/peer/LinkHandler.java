@@ -169,8 +169,8 @@ final class LinkHandler extends ChannelDuplexHandler {
         context().writeAndFlush(writer.encode(context().alloc(), refused));
         channel()
             .closeFuture()
-            .addListener(done ->
-                closed.accept(Optional.ofNullable(replyToRefusal), Optional.ofNullable(call)));
+            .addListener(
+                _ -> closed.accept(Optional.ofNullable(replyToRefusal), Optional.ofNullable(call)));
       }
     });
   }
@@ -258,7 +258,7 @@ final class LinkHandler extends ChannelDuplexHandler {
     lastHeardNanos = timing.nanoClock().getAsLong();
     if (hello != null) {
       // The write completes after the handshakes of the layers, which have their own deadlines.
-      ctx.writeAndFlush(writer.encode(ctx.alloc(), hello)).addListener(sent -> awaitHandshake());
+      ctx.writeAndFlush(writer.encode(ctx.alloc(), hello)).addListener(_ -> awaitHandshake());
     } else {
       runAfter(
           LinkTiming.HELLO_TIMEOUT_MS,

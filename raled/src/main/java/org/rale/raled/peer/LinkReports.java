@@ -78,9 +78,7 @@ record LinkReports(PeerTable peers) {
    * because the listener runs at once if the channel is closed already.
    */
   void watchForClose(Peer peer, Link link) {
-    link.channel
-        .closeFuture()
-        .addListener(done -> peers.loop.execute(() -> linkClosed(peer, link)));
+    link.channel.closeFuture().addListener(_ -> peers.loop.execute(() -> linkClosed(peer, link)));
   }
 
   private void linkClosed(Peer peer, Link link) {

@@ -51,7 +51,7 @@ final class LinkTiming {
    * time for it as for any other answer.
    */
   int handshakeTimeoutMs() {
-    return Math.max(HELLO_TIMEOUT_MS, Math.min(MAX_HANDSHAKE_MS, keepAlive.timeoutMs()));
+    return Math.clamp(keepAlive.timeoutMs(), HELLO_TIMEOUT_MS, MAX_HANDSHAKE_MS);
   }
 
   /**

@@ -52,7 +52,7 @@ public final class NettyTransport implements Transport {
   /** The links that have messages of this turn. */
   private final List<Link> usedLinks = new ArrayList<>();
 
-  private Consumer<ClusterView> viewObserver = view -> {};
+  private Consumer<ClusterView> viewObserver = _ -> {};
   private Runnable turnObserver = () -> {};
 
   public NettyTransport(

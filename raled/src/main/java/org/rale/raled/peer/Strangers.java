@@ -4,7 +4,7 @@ import io.netty.channel.Channel;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.SequencedSet;
 import org.rale.clusterdb.Founding;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -30,7 +30,7 @@ final class Strangers {
   private final PeerTable peers;
 
   /** The oldest come first. */
-  private final Set<Identity> introduced = new LinkedHashSet<>();
+  private final SequencedSet<Identity> introduced = new LinkedHashSet<>();
 
   Strangers(PeerTable peers) {
     this.peers = peers;
@@ -83,7 +83,7 @@ final class Strangers {
     if (ofThisCluster) {
       handler.refuse(
           refused,
-          (parting, reply) -> {
+          (_, reply) -> {
             if (reply.orElse(null) instanceof PeerMessage.Members known) {
               peers.loop.execute(() -> introduce(caller, known.membership()));
             }
@@ -107,7 +107,7 @@ final class Strangers {
     if (names(known.members(), peers.view().self())
         && introduced.add(caller)
         && introduced.size() > Membership.MAX_MEMBERS) {
-      introduced.remove(introduced.iterator().next());
+      introduced.removeFirst();
     }
   }
 

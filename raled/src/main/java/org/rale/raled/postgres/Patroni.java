@@ -220,12 +220,12 @@ final class Patroni {
     List<JsonNode> values;
     try {
       values = json == null ? List.of() : JsonInput.values(json, 1);
-    } catch (MalformedException e) {
+    } catch (MalformedException _) {
       return List.of();
     }
     List<PrimaryChange> history = new ArrayList<>();
     String from = "";
-    for (JsonNode line : values.isEmpty() ? values : values.get(0)) {
+    for (JsonNode line : values.isEmpty() ? values : values.getFirst()) {
       long ended = AgentNumbers.parse(line.path(0).asString(""));
       String to = line.path(4).asString("");
       if (ended > 0) {
@@ -247,7 +247,7 @@ final class Patroni {
   private static long epochMs(String time) {
     try {
       return OffsetDateTime.parse(time).toInstant().toEpochMilli();
-    } catch (DateTimeParseException | ArithmeticException e) {
+    } catch (DateTimeParseException | ArithmeticException _) {
       return PostgresCluster.UNKNOWN;
     }
   }

@@ -125,7 +125,7 @@ public record PostgresCluster(
   public Optional<PrimaryChange> lastPromotion() {
     // An upgraded database may have begun its first timeline without a promotion.
     return history.stream()
-        .reduce((earlier, later) -> later)
+        .reduce((_, later) -> later)
         .filter(last -> last.timeline() >= timeline)
         .filter(last ->
             incidents.stream()

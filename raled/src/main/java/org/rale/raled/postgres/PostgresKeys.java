@@ -145,7 +145,7 @@ public final class PostgresKeys {
     while (mayContinue()) {
       StepResult.Found found =
           read(List.of(new Step.Read(new KeyRange(start, end(directory)), KEYS_PER_READ, 0)))
-              .get(0);
+              .getFirst();
       for (StepResult.KeyItem item : found.items()) {
         Bytes key = item.key();
         for (int at = directory.length(); at < key.length(); at++) {
@@ -157,7 +157,7 @@ public final class PostgresKeys {
       if (found.items().size() == found.count()) {
         return null;
       }
-      byte[] last = found.items().get(found.items().size() - 1).key().shared();
+      byte[] last = found.items().getLast().key().shared();
       start = Bytes.wrap(Arrays.copyOf(last, last.length + 1));
     }
     return null;
@@ -214,7 +214,8 @@ public final class PostgresKeys {
     }
     int leftOut =
         results.get(names.size()).count()
-            - (int) keys.keySet().stream().filter(key -> key.startsWith(servers.get(0))).count();
+            - (int)
+                keys.keySet().stream().filter(key -> key.startsWith(servers.getFirst())).count();
     String name = directory.slice(above, directory.length() - 1).toText();
     PostgresCluster cluster = agent.read(name, keys, leftOut);
     if (cluster != null) {
@@ -235,6 +236,6 @@ public final class PostgresKeys {
       return done.result().results().stream().map(StepResult.Found.class::cast).toList();
     }
     answers = false;
-    return steps.stream().map(step -> new StepResult.Found(List.of(), 0)).toList();
+    return steps.stream().map(_ -> new StepResult.Found(List.of(), 0)).toList();
   }
 }

@@ -109,7 +109,7 @@ public final class Witness implements AutoCloseable {
   private static boolean mayBeLocal(InetAddress address) {
     try {
       return address.isAnyLocalAddress() || NetworkInterface.getByInetAddress(address) != null;
-    } catch (SocketException e) {
+    } catch (SocketException _) {
       return true;
     }
   }
@@ -143,7 +143,7 @@ public final class Witness implements AutoCloseable {
           timeoutMs,
           response -> {
             if (response instanceof Response.NestedTxn done) {
-              loop.execute(() -> parse((StepResult.Found) done.result().results().get(0)));
+              loop.execute(() -> parse((StepResult.Found) done.result().results().getFirst()));
             } else {
               reply.accept(response);
             }

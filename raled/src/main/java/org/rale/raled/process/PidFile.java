@@ -81,7 +81,7 @@ public final class PidFile {
       String owner = Files.getOwner(path, NOFOLLOW_LINKS).getName();
       problem = "belongs to user %s and can't be replaced".formatted(owner);
       remedy = "remove it as that user if its node has ended, or " + remedy;
-    } catch (IOException absent) {
+    } catch (IOException _) {
       problem = "can't be created";
     }
     return "PID file %s %s (%s): %s".formatted(path, problem, FileErrors.reason(failure), remedy);
@@ -91,13 +91,13 @@ public final class PidFile {
   public static PidFile create(Path path, long pid) throws IOException, StartException {
     try {
       return write(path, pid);
-    } catch (FileAlreadyExistsException e) {
+    } catch (FileAlreadyExistsException _) {
       check(path, pid);
       Files.deleteIfExists(path);
     }
     try {
       return write(path, pid);
-    } catch (FileAlreadyExistsException e) {
+    } catch (FileAlreadyExistsException _) {
       throw new StartException(
           ExitCode.FAILED, "PID file " + path + " was just created by another process");
     }
@@ -122,7 +122,7 @@ public final class PidFile {
         throw unusable(path, "is " + kind);
       }
       content = read(path);
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return;
     }
     if (UNWRITTEN.matcher(content).matches()) {
@@ -154,7 +154,7 @@ public final class PidFile {
       if (isOurs) {
         Files.delete(path);
       }
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       // Another process has already removed it.
     }
   }
@@ -213,9 +213,9 @@ public final class PidFile {
           // A wrapper, such as a container's init, has this raled's arguments.
           && !process.equals(ProcessHandle.current().parent())
           && !hasOtherFile(pid, words, path);
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return false;
-    } catch (AccessDeniedException e) {
+    } catch (AccessDeniedException _) {
       return true;
     }
   }
@@ -230,7 +230,7 @@ public final class PidFile {
         Files.newDirectoryStream(Path.of("/tmp"), "raled_*.pid")) {
       return StreamSupport.stream(defaults.spliterator(), false)
           .anyMatch(file -> isOtherFile(file, pid, path));
-    } catch (IOException | DirectoryIteratorException e) {
+    } catch (IOException | DirectoryIteratorException _) {
       return false;
     }
   }
@@ -240,7 +240,7 @@ public final class PidFile {
       return Files.isRegularFile(file, NOFOLLOW_LINKS)
           && !Files.isSameFile(file, path)
           && pid(read(file)).equals(Optional.of(pid));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -261,11 +261,11 @@ public final class PidFile {
         process.onExit().get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
       return true;
-    } catch (NoSuchFileException | TimeoutException | ExecutionException e) {
+    } catch (NoSuchFileException | TimeoutException | ExecutionException _) {
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return true;
     }

@@ -19,7 +19,7 @@ public final class QuitSignal {
 
   /** Restores the default action of SIGQUIT, which ends the process. */
   public static void restoreDefault() {
-    // It fails only for a signal that does not exist or can't be handled.
+    // The call fails only for a signal that does not exist or can't be handled.
     var _ = CFunction.named("signal").call(SIGQUIT, SIG_DFL);
   }
 }

@@ -15,9 +15,7 @@ public final class RuntimePreloader {
 
   /** Returns at once, so that the start is not delayed. */
   public static void preload() {
-    Thread thread = new Thread(RuntimePreloader::load, "rale-preloading");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("rale-preloading").daemon().start(RuntimePreloader::load);
   }
 
   private static void load() {
@@ -27,7 +25,7 @@ public final class RuntimePreloader {
     // With Netty's epoll, Java's own sockets are first needed when an agent asks for a probe.
     try (SocketChannel channel = SocketChannel.open()) {
       var _ = channel.supportedOptions();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The libraries are then loaded at their first use.
     }
   }

@@ -72,7 +72,7 @@ public final class ServiceManager {
     String groups;
     try {
       groups = Files.readString(Path.of("/proc/self/cgroup"));
-    } catch (IOException e) {
+    } catch (IOException _) {
       groups = "";
     }
     return isService(System.getenv(), groups);
@@ -113,9 +113,7 @@ public final class ServiceManager {
   public void ready(LongSupplier turns) {
     notifyReady();
     if (watchdogNanos > 0 || !readySent) {
-      Thread thread = new Thread(() -> watch(turns), "rale-watchdog");
-      thread.setDaemon(true);
-      thread.start();
+      Thread.ofPlatform().name("rale-watchdog").daemon().start(() -> watch(turns));
     }
   }
 

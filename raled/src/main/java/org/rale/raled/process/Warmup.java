@@ -23,13 +23,13 @@ public final class Warmup {
   private Warmup() {}
 
   /**
+   * Starts the warm-up, and returns at once.
+   *
    * @param fileBytes the size of the file that was read at the start
    * @param sealed whether links are sealed with a shared secret
    */
   public static void begin(long fileBytes, boolean sealed) {
-    Thread thread = new Thread(() -> run(fileBytes, sealed), "rale-warmup");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("rale-warmup").daemon().start(() -> run(fileBytes, sealed));
   }
 
   private static void run(long fileBytes, boolean sealed) {
@@ -47,7 +47,7 @@ public final class Warmup {
       }
       Thread.currentThread().setName("rale-heap");
       HeapHeadroom.follow();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Remembers when clients and other nodes last used their certificates here, so that an operator can
@@ -18,7 +19,8 @@ public final class CertificateUsage {
 
   private record Use(int connections, Instant last) {}
 
-  private final Map<Name, Use> uses = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+  private final SequencedMap<Name, Use> uses =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   CertificateUsage() {}
 
@@ -32,7 +34,7 @@ public final class CertificateUsage {
                   shown.getIssuerX500Principal().getName(),
                   shown.getNotAfter().toInstant());
           count(name, 1);
-          connection.closeFuture().addListener(closed -> count(name, -1));
+          connection.closeFuture().addListener(_ -> count(name, -1));
         });
   }
 
@@ -42,7 +44,7 @@ public final class CertificateUsage {
         name,
         new Use(Math.max(0, more + (before == null ? 0 : before.connections())), Instant.now()));
     if (uses.size() > MAX) {
-      uses.remove(uses.keySet().iterator().next());
+      uses.pollFirstEntry();
     }
   }
 

@@ -217,7 +217,7 @@ public final class ClusterAddresses implements AutoCloseable {
       resolved.putIfAbsent(host, List.of());
       try {
         lookups.execute(FatalErrors.guarded(() -> lookedUp(host, lookUp(host))));
-      } catch (OutOfMemoryError e) {
+      } catch (OutOfMemoryError _) {
         // Thrown as "unable to create native thread". The next refresh tries again.
         lookingUp.remove(host);
       }
@@ -227,7 +227,7 @@ public final class ClusterAddresses implements AutoCloseable {
   private static List<InetAddress> lookUp(String host) {
     try {
       return List.of(InetAddress.getAllByName(host));
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return List.of();
     }
   }

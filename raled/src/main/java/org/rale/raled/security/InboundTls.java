@@ -65,7 +65,7 @@ final class InboundTls extends SslHandler {
     steps.channel = ctx.channel();
     ctx.channel().config().setAutoRead(false);
     super.handlerAdded(ctx);
-    handshakeFuture().addListener(done -> ctx.channel().config().setAutoRead(true));
+    handshakeFuture().addListener(_ -> ctx.channel().config().setAutoRead(true));
   }
 
   /** Netty passes an empty buffer when a step is done. */
@@ -117,7 +117,7 @@ final class InboundTls extends SslHandler {
     if (event instanceof ChannelInputShutdownEvent && !handshakeFuture().isDone()) {
       handshakeFuture()
           .addListener(
-              done -> ctx.executor().execute(() -> ctx.pipeline().fireUserEventTriggered(event)));
+              _ -> ctx.executor().execute(() -> ctx.pipeline().fireUserEventTriggered(event)));
     } else {
       super.userEventTriggered(ctx, event);
     }

@@ -71,7 +71,7 @@ public record Layers(SecurityContext security) {
     Set<Layer> without = allowsPlain() ? leftOut : Set.of();
     security
         .tls()
-        .filter(tls -> !without.contains(Layer.TLS))
+        .filter(_ -> !without.contains(Layer.TLS))
         .ifPresent(tls -> pipeline.addLast(tls.dialling(pipeline.channel().alloc(), host, port)));
     Secrets secrets = security.secrets();
     if (!secrets.isEmpty() && !without.contains(Layer.SEALED_CHANNEL)) {
@@ -104,7 +104,7 @@ public record Layers(SecurityContext security) {
   public Optional<String> misnamed(Channel channel, Member member) {
     return Tls.certificate(channel)
         .filter(shown -> !allowsPlain() && !Certificates.names(shown, member.host()))
-        .map(shown ->
+        .map(_ ->
             "the certificate of node %d does not name %s: issue it a certificate for that address"
                 .formatted(member.id(), member.host()));
   }

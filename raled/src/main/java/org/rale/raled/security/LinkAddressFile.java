@@ -53,13 +53,13 @@ final class LinkAddressFile {
     List<String> lines;
     try (InputStream in = Files.newInputStream(file)) {
       lines = new String(in.readNBytes(MAX_BYTES), StandardCharsets.US_ASCII).lines().toList();
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return Map.of();
     } catch (IOException e) {
       log.warn("could not read {}, continuing without it: {}", file, e.toString());
       return Map.of();
     }
-    if (lines.isEmpty() || !lines.get(0).equals(HEADER)) {
+    if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
       log.warn("{} does not begin with \"{}\", continuing without it", file, HEADER);
       return Map.of();
     }

@@ -189,7 +189,7 @@ public final class Tls {
       return Arrays.stream(handler.engine().getSession().getPeerCertificates())
           .map(X509Certificate.class::cast)
           .toList();
-    } catch (SSLPeerUnverifiedException e) {
+    } catch (SSLPeerUnverifiedException _) {
       return List.of();
     }
   }

@@ -29,14 +29,14 @@ public record TlsCredentials(
   }
 
   public X509Certificate certificate() {
-    return chain.get(0);
+    return chain.getFirst();
   }
 
   /** The same credentials, with a chain that ends in the trusted certificate that issued it. */
   public TlsCredentials withAuthorityInChain() {
     List<X509Certificate> path =
         new Authorities(authorities).path(chain, Instant.now()).orElse(chain);
-    PublicKey authority = path.get(path.size() - 1).getPublicKey();
+    PublicKey authority = path.getLast().getPublicKey();
     // After a rotation, the chain has that key in a certificate from the previous authority.
     boolean isLinked =
         chain.stream()
@@ -62,9 +62,7 @@ public record TlsCredentials(
     return end;
   }
 
-  /**
-   * Whether it is an authority, and not the node's own certificate, that {@link #expires} first.
-   */
+  /** Whether an authority {@link #expires} before the node's own certificate. */
   public boolean isLimitedByAuthority() {
     return expires().isBefore(certificate().getNotAfter().toInstant());
   }

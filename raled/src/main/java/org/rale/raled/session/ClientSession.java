@@ -92,7 +92,7 @@ public final class ClientSession {
     this.stalledReaderContext = channel.pipeline().addLast(stalledReader).lastContext();
     channel.attr(KEY).set(this);
     shared.sessions.add(this);
-    channel.closeFuture().addListener(closed -> close());
+    channel.closeFuture().addListener(_ -> close());
   }
 
   /** Returns the session of a client's connection. */

@@ -66,7 +66,7 @@ final class DirectoryCheck {
               || List.of("root", owner, Files.getOwner(directory).getName())
                   .contains(CurrentUser.name());
       return mayRemove ? null : "it belongs to user " + owner + ", who must remove it";
-    } catch (IOException absent) {
+    } catch (IOException _) {
       return null;
     }
   }
@@ -89,7 +89,7 @@ final class DirectoryCheck {
         Files.delete(probe);
       }
       return null;
-    } catch (AccessDeniedException e) {
+    } catch (AccessDeniedException _) {
       return "it can't be written to" + remedy(directory);
     } catch (IOException e) {
       String reason = FileErrors.reason(e);

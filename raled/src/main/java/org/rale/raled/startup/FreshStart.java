@@ -106,7 +106,7 @@ public record FreshStart(
   private boolean mayBeOfThisCluster(ClusterDbFile backup) {
     try (ClusterDbFile own = ClusterDbFile.open(config.dataDirectory().resolve("cluster.db"))) {
       return own.identity().clusterId() == backup.identity().clusterId();
-    } catch (ClusterDbException | IOException e) {
+    } catch (ClusterDbException | IOException _) {
       return true;
     }
   }

@@ -73,7 +73,7 @@ public record OneTimeOption(String option, String backup) {
       try (FileStorage storage = FileStorage.openForRepair(directory)) {
         storage.delete(FILE);
         storage.syncDirectory();
-      } catch (IOException | ClusterDbException ignored) {
+      } catch (IOException | ClusterDbException _) {
         // The node is already running, or can't use its directory. The start will report that.
       }
     }

@@ -117,7 +117,7 @@ public final class Preflight {
                 .formatted(path, owner, config.nodeId()),
             Hint.phrase("correct node_id or path, or move the file away"));
       }
-    } catch (IOException | ClusterDbException ignored) {
+    } catch (IOException | ClusterDbException _) {
       // A missing or damaged file names no node, and a restore is the remedy for it.
     }
   }
@@ -181,9 +181,9 @@ public final class Preflight {
       socket.setOption(StandardSocketOptions.SO_REUSEADDR, tcp);
       socket.bind(new InetSocketAddress(BindAddress.of(address.host()), address.port()));
       return null;
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return "the host name " + address.host() + " has no address";
-    } catch (UnsupportedAddressTypeException e) {
+    } catch (UnsupportedAddressTypeException _) {
       return "this machine has no IPv6";
     }
   }
@@ -191,7 +191,7 @@ public final class Preflight {
   private void warnOfBindAddress() {
     try {
       BindAddress.warning(config.bindIp(), BindAddress.of(config.bindIp())).ifPresent(this::warn);
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       // The ports were reported for this reason.
     }
   }
@@ -256,7 +256,7 @@ public final class Preflight {
     try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       channel.connect(UnixDomainSocketAddress.of(path));
       return "another process listens on it";
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The socket is left over from a dead process. The start replaces it if it may.
       return DirectoryCheck.obstacleToReplacing(path);
     }

@@ -92,7 +92,7 @@ record RecoveryAdvice(NodeConfig config) {
   private static Stream<InetAddress> lookUp(String host) {
     try {
       return Stream.of(InetAddress.getAllByName(host));
-    } catch (UnknownHostException e) {
+    } catch (UnknownHostException _) {
       return Stream.empty();
     }
   }

@@ -96,7 +96,7 @@ final class ReplyWriter {
     startedWrites++;
     ChannelFuture write = ctx.writeAndFlush(bytes);
     lastWrite = write;
-    write.addListener(done -> {
+    write.addListener(_ -> {
       completedWrites++;
       memory.add(-size);
     });
@@ -107,7 +107,7 @@ final class ReplyWriter {
         || (hasUnreadReplies() && memory.isExhausted())) {
       paused = true;
       write.addListener(
-          done -> new GuardedLoop(ctx.channel().eventLoop()).executeNextRound(this::endPause));
+          _ -> new GuardedLoop(ctx.channel().eventLoop()).executeNextRound(this::endPause));
     }
   }
 
@@ -122,7 +122,7 @@ final class ReplyWriter {
     if (write == null) {
       then.accept(ctx.channel());
     } else {
-      write.addListener(done -> then.accept(ctx.channel()));
+      write.addListener(_ -> then.accept(ctx.channel()));
     }
   }
 }

@@ -255,7 +255,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     Authenticator authenticator = session.authenticator();
     if (!authenticator.isLoginRequired()) {
       // Where no login is required, a wrong password neither refuses nor delays the request.
-      authenticator.logIn(line.login(), ignored -> {});
+      authenticator.logIn(line.login(), _ -> {});
       submit(line.line(), entry);
       return;
     }

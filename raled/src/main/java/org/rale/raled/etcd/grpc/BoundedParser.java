@@ -61,7 +61,7 @@ final class BoundedParser<Q extends Message> implements MethodDescriptor.Marshal
         : null;
   }
 
-  @SuppressWarnings("ReferenceEquality") // It equals an empty request.
+  @SuppressWarnings("ReferenceEquality") // The marker equals an empty request.
   private boolean isRefused(Object request) {
     return request == refused;
   }

@@ -25,7 +25,7 @@ final class GrpcLog {
    */
   static void join() {
     GRPC.setLevel(Level.WARNING);
-    // It logs a stack trace for each refused message, although the client gets the error anyway.
+    // grpc logs a stack trace for each refused message, although the client gets the error anyway.
     MESSAGES.setLevel(Level.SEVERE);
     GRPC.setUseParentHandlers(false);
     if (GRPC.getHandlers().length == 0) {

@@ -102,7 +102,7 @@ public final class GrpcServer {
     Ends ends = new Ends(connection.remoteAddress(), connection.localAddress());
     ClientSession session = ClientSession.of(connection);
     connections.put(ends, session);
-    connection.closeFuture().addListener(closed -> connections.remove(ends, session));
+    connection.closeFuture().addListener(_ -> connections.remove(ends, session));
     connection.pipeline().addLast(new Waiting(received), new GrpcConnection(session));
     port.accept(connection);
   }

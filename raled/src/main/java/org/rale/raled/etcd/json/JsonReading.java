@@ -42,7 +42,7 @@ final class JsonReading {
    */
   static Message one(Reader text, Message prototype) throws InvalidProtocolBufferException {
     List<Message> first = read(text, 1, prototype);
-    return first.isEmpty() ? prototype.getDefaultInstanceForType() : first.get(0);
+    return first.isEmpty() ? prototype.getDefaultInstanceForType() : first.getFirst();
   }
 
   /** Reads the messages of a stream, which follow each other in the text. */
@@ -131,7 +131,7 @@ final class JsonReading {
         case ENUM -> constant(text(json), field.getEnumType());
         default -> throw new IllegalStateException("no request of etcd has a " + field.getType());
       };
-    } catch (IllegalArgumentException | ArithmeticException e) {
+    } catch (IllegalArgumentException | ArithmeticException _) {
       throw invalid(json, field.getName());
     }
   }

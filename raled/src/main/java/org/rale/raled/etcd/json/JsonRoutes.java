@@ -65,7 +65,7 @@ public final class JsonRoutes {
               .field("etcdcluster", MaintenanceService.ETCD_VERSION)
               .end();
       return Route.get(
-          (request, answer) -> answer.whole(HttpResponseStatus.OK, HttpResponder.JSON, version));
+          (_, answer) -> answer.whole(HttpResponseStatus.OK, HttpResponder.JSON, version));
     }
     ServerMethodDefinition<?, ?> method =
         methods.get(

@@ -182,7 +182,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
    * everything, so only the caller's right to do so is checked.
    */
   private void confirmRoot(StreamObserver<AuthResponse> call) {
-    submit(new AccessRequest.ListRoles(), list -> done(), call);
+    submit(new AccessRequest.ListRoles(), _ -> done(), call);
   }
 
   @Override
@@ -207,7 +207,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             return;
           }
           // The list brings this node up to date with the role's rights.
-          submit(new AccessRequest.ListRoles(), call, list -> replace(role, range, granted, call));
+          submit(new AccessRequest.ListRoles(), call, _ -> replace(role, range, granted, call));
         });
   }
 
@@ -224,7 +224,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       submit(
           new AccessRequest.RevokeRights(role, others),
           call,
-          revoked -> submit(grant, done -> done(), call));
+          _ -> submit(grant, done -> done(), call));
     }
   }
 

@@ -128,7 +128,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
    * @throws io.grpc.StatusRuntimeException if they do not fit into one answer
    */
   static List<KeyItem> items(Response.NestedTxn read) {
-    StepResult.Found found = (StepResult.Found) read.result().results().get(0);
+    StepResult.Found found = (StepResult.Found) read.result().results().getFirst();
     if (found.items().size() < found.count()) {
       throw EtcdError.TOO_LARGE.exception();
     }

@@ -208,7 +208,7 @@ public final class EtcdNode {
       return TIMEOUT_MS;
     }
     long left = deadline.timeRemaining(TimeUnit.MILLISECONDS);
-    return (int) Math.max(1, Math.min(TIMEOUT_MS, left));
+    return Math.clamp(left, 1, TIMEOUT_MS);
   }
 
   /** See {@link Revisions#current}. */

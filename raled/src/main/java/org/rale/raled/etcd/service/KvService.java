@@ -44,7 +44,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 done ->
                     TxnWriter.range(
                         request,
-                        (StepResult.Found) done.result().results().get(0),
+                        (StepResult.Found) done.result().results().getFirst(),
                         node.header(done.revision()))));
   }
 
@@ -67,7 +67,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 call,
                 done ->
                     TxnWriter.put(
-                        (StepResult.Stored) done.result().results().get(0),
+                        (StepResult.Stored) done.result().results().getFirst(),
                         node.header(done.revision())));
           }
         });
@@ -96,7 +96,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 call,
                 done ->
                     TxnWriter.delete(
-                        (StepResult.Deleted) done.result().results().get(0),
+                        (StepResult.Deleted) done.result().results().getFirst(),
                         node.header(done.revision())));
           }
         });

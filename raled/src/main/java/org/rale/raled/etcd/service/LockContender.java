@@ -212,13 +212,13 @@ final class LockContender {
             }
           } else if (!ended) {
             List<KeyItem> found = found(done).items();
-            put(found.isEmpty() ? 0 : found.get(0).item().createdRevision());
+            put(found.isEmpty() ? 0 : found.getFirst().item().createdRevision());
           }
         });
   }
 
   private static StepResult.Found found(Response.NestedTxn done) {
-    return (StepResult.Found) done.result().results().get(0);
+    return (StepResult.Found) done.result().results().getFirst();
   }
 
   private List<RangeCompare> isOldest() {

@@ -161,7 +161,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     node.answer(
         new Request.Transfer((int) id),
         Response.Transferred.class,
-        done -> MoveLeaderResponse.newBuilder().setHeader(node.header()).build(),
+        _ -> MoveLeaderResponse.newBuilder().setHeader(node.header()).build(),
         call);
   }
 }

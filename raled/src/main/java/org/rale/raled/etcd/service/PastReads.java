@@ -140,7 +140,7 @@ final class PastReads {
         repeat();
         return;
       }
-      result = (StepResult.Branch) result.results().get(0);
+      result = (StepResult.Branch) result.results().getFirst();
     }
     reply.accept(new Response.NestedTxn(done.revision(), merged(txn, past, result)));
   }

@@ -39,6 +39,6 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
 
   synchronized void remove(ClientSession client) {
     ofNode--;
-    ofConnections.computeIfPresent(client, (same, count) -> count == 1 ? null : count - 1);
+    ofConnections.computeIfPresent(client, (_, count) -> count == 1 ? null : count - 1);
   }
 }

@@ -157,7 +157,7 @@ public final class DatagramPort {
       Datagram datagram;
       try {
         datagram = DatagramCodec.decode(bytes, 0, length);
-      } catch (MalformedException e) {
+      } catch (MalformedException _) {
         counters.count(Drop.MALFORMED_DATAGRAM);
         return;
       }

@@ -50,7 +50,7 @@ final class AesGcm {
       begin(Cipher.DECRYPT_MODE, number);
       cipher.doFinal(in, from, length, out, at);
       return true;
-    } catch (AEADBadTagException e) {
+    } catch (AEADBadTagException _) {
       return false;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("AES-GCM failed", e);

@@ -49,7 +49,7 @@ final class KeyAgreement25519 {
       agreement.doPhase(
           KeyFactory.getInstance("X25519").generatePublic(new X509EncodedKeySpec(encoded)), true);
       return agreement.generateSecret();
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException _) {
       throw new SealException("it sent an invalid public key");
     }
   }

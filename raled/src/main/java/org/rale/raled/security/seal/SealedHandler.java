@@ -173,7 +173,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
               next.run();
             }
           });
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       // The node ends, and its connections with it.
     }
   }

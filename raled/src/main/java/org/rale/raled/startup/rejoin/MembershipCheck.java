@@ -73,7 +73,7 @@ record MembershipCheck(
       }
     }
     if (unusable.size() == servers.size()) {
-      throw unusable.get(0);
+      throw unusable.getFirst();
     }
     throw new NotAgreedException(Collections.min(obstacles), String.join("; ", reasons));
   }

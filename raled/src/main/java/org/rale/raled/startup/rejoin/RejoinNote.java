@@ -38,7 +38,7 @@ record RejoinNote(long clusterId, List<MemberAddress> servers) {
       ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
       file.read(0, bytes);
       return Optional.of(parse(new String(bytes.array(), 0, bytes.position(), UTF_8)));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
       throw new StartException(
           ExitCode.USAGE,
           "file \"%s\" is damaged.".formatted(storage.describe(FILE)),

@@ -44,7 +44,7 @@ public final class WorkingCluster {
       var _ = member.leader();
       member.confirmLeader();
       return true;
-    } catch (IOException | StartException e) {
+    } catch (IOException | StartException _) {
       return false;
     }
   }
