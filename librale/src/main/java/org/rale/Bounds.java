@@ -22,64 +22,77 @@ final class Bounds {
 
   /** Returns the refusal of a request that breaks a limit, or null if it breaks none. */
   static @Nullable Failed refuse(Request request, int maxValueBytes) {
-    if (request instanceof Request.Read read) {
-      return refuse(read.txn().mayChange() ? "a change in a read" : read.txn().fault());
-    }
-    if (request instanceof Request.LeaseKeepAlive keepAlive) {
-      return refuseLease(keepAlive.lease());
-    }
-    if (request instanceof Request.LeaseTime time) {
-      return refuseLease(time.lease());
-    }
-    if (!(request instanceof Request.Change change)) {
-      return null;
-    }
-    StoreCommand command = change.command();
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      Failed failed = refuse(ofKey.key(), ofKey.value(), maxValueBytes);
-      return failed == null ? refuseNumbers(ofKey) : failed;
-    }
-    if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      return refuseLease(revoke.lease());
-    }
-    if (command instanceof StoreCommand.Compact compact) {
-      return refuseRevision(compact.revision());
-    }
-    if (command instanceof StoreCommand.Advance advance) {
-      return refuseRevision(advance.revision());
-    }
-    if (command instanceof StoreCommand.Txn txn) {
-      return refuse(txn, maxValueBytes);
-    }
-    if (command instanceof StoreCommand.NestedTxn nested) {
-      Failed failed = refuse(nested.fault());
-      return failed == null ? refuse(nested.txn(), maxValueBytes) : failed;
-    }
-    if (command instanceof StoreCommand.LeaseGrant grant
-        && (grant.ttlMs() < StoreLimits.MIN_LEASE_TTL_MS
-            || grant.ttlMs() > StoreLimits.MAX_LEASE_TTL_MS)) {
-      return Failed.of(
-          ErrorCode.BAD_REQUEST,
-          "the ttl is " + grant.ttlMs() + " ms",
-          "it must be from "
-              + StoreLimits.MIN_LEASE_TTL_MS
-              + " to "
-              + StoreLimits.MAX_LEASE_TTL_MS);
-    }
-    return command instanceof StoreCommand.OfLeader
-        ? Failed.of(
-            ErrorCode.BAD_REQUEST,
-            "only the leader expires leases and chooses their ids",
-            "grant or revoke the lease instead")
-        : null;
+    return switch (request) {
+      case Request.Change change -> refuse(change.command(), maxValueBytes);
+      case Request.Read(Step.Branch txn, _) ->
+          refuse(txn.mayChange() ? "a change in a read" : txn.fault());
+      case Request.LeaseKeepAlive(long lease) -> refuseLease(lease);
+      case Request.LeaseTime(long lease) -> refuseLease(lease);
+      case Request.Get _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.Probe _,
+          Request.Stop _ ->
+          null;
+    };
+  }
+
+  private static @Nullable Failed refuse(StoreCommand command, int maxValueBytes) {
+    return switch (command) {
+      case StoreCommand.OfKey ofKey -> {
+        Failed failed = refuse(ofKey.key(), ofKey.value(), maxValueBytes);
+        yield failed == null ? refuseNumbers(ofKey) : failed;
+      }
+      case StoreCommand.Txn txn -> refuse(txn, maxValueBytes);
+      case StoreCommand.NestedTxn nested -> {
+        Failed failed = refuse(nested.fault());
+        yield failed == null ? refuse(nested.txn(), maxValueBytes) : failed;
+      }
+      case StoreCommand.Compact(_, long revision) -> refuseRevision(revision);
+      case StoreCommand.Advance(_, long revision) -> refuseRevision(revision);
+      case StoreCommand.LeaseGrant grant -> refuseTtl(grant.ttlMs());
+      case StoreCommand.LeaseRevoke(_, long lease) -> refuseLease(lease);
+      case StoreCommand.OfLeader _ ->
+          Failed.of(
+              ErrorCode.BAD_REQUEST,
+              "only the leader expires leases and chooses their ids",
+              "grant or revoke the lease instead");
+    };
   }
 
   private static @Nullable Failed refuseNumbers(StoreCommand.OfKey command) {
-    if (command instanceof StoreCommand.CompareAndSet cas) {
-      Failed failed = refuseRevision(cas.expected());
-      return failed == null ? refuseLease(cas.lease()) : failed;
-    }
-    return command instanceof StoreCommand.Put put ? refuseLease(put.lease()) : null;
+    return switch (command) {
+      case StoreCommand.Put put -> refuseLease(put.lease());
+      case StoreCommand.CompareAndSet cas -> {
+        Failed failed = refuseRevision(cas.expected());
+        yield failed == null ? refuseLease(cas.lease()) : failed;
+      }
+      case StoreCommand.Delete _ -> null;
+    };
+  }
+
+  private static @Nullable Failed refuseTtl(long ttlMs) {
+    return ttlMs >= StoreLimits.MIN_LEASE_TTL_MS && ttlMs <= StoreLimits.MAX_LEASE_TTL_MS
+        ? null
+        : Failed.of(
+            ErrorCode.BAD_REQUEST,
+            "the ttl is " + ttlMs + " ms",
+            "it must be from "
+                + StoreLimits.MIN_LEASE_TTL_MS
+                + " to "
+                + StoreLimits.MAX_LEASE_TTL_MS);
   }
 
   /** The codecs reject negative numbers, and no lease id is negative. */
@@ -106,18 +119,21 @@ final class Bounds {
   }
 
   private static @Nullable Failed refuse(Step.Branch txn, int maxValueBytes) {
-    Failed failed = null;
     for (List<Step> list : List.of(txn.then(), txn.otherwise())) {
       for (Step step : list) {
-        if (failed == null && step instanceof Step.Put put) {
-          Bytes value = put.value();
-          failed = refuse(put.key(), value == null ? Bytes.EMPTY : value, maxValueBytes);
-        } else if (failed == null && step instanceof Step.Branch branch) {
-          failed = refuse(branch, maxValueBytes);
+        Failed failed =
+            switch (step) {
+              case Step.Put(Bytes key, _, Bytes value, _) ->
+                  refuse(key, value == null ? Bytes.EMPTY : value, maxValueBytes);
+              case Step.Branch branch -> refuse(branch, maxValueBytes);
+              case Step.Delete _, Step.Read _ -> null;
+            };
+        if (failed != null) {
+          return failed;
         }
       }
     }
-    return failed;
+    return null;
   }
 
   private static @Nullable Failed refuse(StoreCommand.Txn txn, int maxValueBytes) {

@@ -191,24 +191,28 @@ public final class Rale implements AutoCloseable {
    */
   public String processCommand(String line) throws InterruptedException {
     ParsedLine parsed = parser.parse(line.getBytes(StandardCharsets.UTF_8));
-    if (parsed instanceof ParsedLine.Rejected rejected) {
-      return text(ReplyRenderer.render(rejected));
-    }
-    if (parsed instanceof ParsedLine.Answered answered) {
-      return text(ReplyRenderer.render(answered));
-    }
-    if (!(parsed instanceof ParsedLine.Parsed request)) {
-      Failed refusal =
-          Failed.of(
-              ErrorCode.NOT_SUPPORTED,
-              "a node inside a program has no users and no connections",
-              "every caller has all rights");
-      return text(ReplyRenderer.render(parsed.form(), refusal));
-    }
+    return text(
+        switch (parsed) {
+          case ParsedLine.Parsed request -> ReplyRenderer.render(form(request), carryOut(request));
+          case ParsedLine.Rejected rejected -> ReplyRenderer.render(rejected);
+          case ParsedLine.Answered answered -> ReplyRenderer.render(answered);
+          case ParsedLine.Access _,
+              ParsedLine.WithLogin _,
+              ParsedLine.Quit _,
+              ParsedLine.Reserve _ ->
+              ReplyRenderer.render(
+                  parsed.form(),
+                  Failed.of(
+                      ErrorCode.NOT_SUPPORTED,
+                      "a node inside a program has no users and no connections",
+                      "every caller has all rights"));
+        });
+  }
+
+  private Response carryOut(ParsedLine.Parsed line) throws InterruptedException {
     CompletableFuture<Response> reply = new CompletableFuture<>();
-    submit(
-        request.request(), request.timeoutMs().orElse(config.requestTimeoutMs()), reply::complete);
-    return text(ReplyRenderer.render(form(request), engine.await(reply)));
+    submit(line.request(), line.timeoutMs().orElse(config.requestTimeoutMs()), reply::complete);
+    return engine.await(reply);
   }
 
   private static Form form(ParsedLine.Parsed request) {

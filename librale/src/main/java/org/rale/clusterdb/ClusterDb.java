@@ -143,22 +143,15 @@ public final class ClusterDb implements Closeable {
     HardState formerState = appender.hardState();
     long formerCommit = appender.commit();
     try {
-      if (task instanceof DiskTask.Write write) {
-        write(write.batch());
-      } else if (task instanceof DiskTask.Join join) {
-        join(join.clusterId(), join.batch());
-      } else if (task instanceof DiskTask.MarkContested) {
-        markContested();
-      } else if (task instanceof DiskTask.StoreMoves moves) {
-        storeMoves(moves.file());
-      } else if (task instanceof DiskTask.Dissolve) {
-        dissolve();
-      } else if (task instanceof DiskTask.Compact compact) {
-        beginCompaction(compact.meta(), compact.store());
-      } else if (task instanceof DiskTask.Install install) {
-        install(install.meta(), install.store(), install.hardState());
-      } else {
-        throw new IllegalStateException("unexpected " + task);
+      switch (task) {
+        case DiskTask.Write(_, Batch batch) -> write(batch);
+        case DiskTask.Join(_, long clusterId, Batch batch) -> join(clusterId, batch);
+        case DiskTask.MarkContested _ -> markContested();
+        case DiskTask.StoreMoves(_, MovesFile moves) -> storeMoves(moves);
+        case DiskTask.Dissolve _ -> dissolve();
+        case DiskTask.Compact compact -> beginCompaction(compact.meta(), compact.store());
+        case DiskTask.Install install ->
+            install(install.meta(), install.store(), install.hardState());
       }
     } catch (NoRoomException e) {
       appender.rollBack(formerState, formerCommit);

@@ -124,16 +124,13 @@ final class LogTail {
 
   private void apply(Entry entry) throws MalformedException {
     openHeapBytes -= HeapCost.ofArray(entry.memoryBytes());
-    if (entry.payload() instanceof Payload.Command command) {
-      store.apply(entry.index(), command.bytes());
-    } else if (entry.payload() instanceof Payload.Members
-        || entry.payload() instanceof Payload.Empty) {
-      store.skip(entry.index());
-    } else {
-      throw new IllegalStateException("unexpected " + entry.payload().getClass());
-    }
-    if (entry.payload() instanceof Payload.Members members) {
-      memberships.put(entry.index(), members.membership());
+    switch (entry.payload()) {
+      case Payload.Command command -> store.apply(entry.index(), command.bytes());
+      case Payload.Members members -> {
+        store.skip(entry.index());
+        memberships.put(entry.index(), members.membership());
+      }
+      case Payload.Empty _ -> store.skip(entry.index());
     }
     appliedTerm = entry.term();
   }

@@ -18,29 +18,27 @@ final class CommandExecutor {
   }
 
   Outcome change(long index, StoreCommand command) {
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      return changeKey(index, ofKey);
-    } else if (command instanceof StoreCommand.Txn txn) {
-      return transactions.apply(index, txn);
-    } else if (command instanceof StoreCommand.NestedTxn nested) {
-      return nestedTransactions.apply(index, nested.txn());
-    } else if (command instanceof StoreCommand.Compact compact) {
-      return past.compact(index, compact.revision());
-    } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      return grant(index, grant.ttlMs(), grant.kind());
-    } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      return end(index, revoke.lease());
-    } else if (command instanceof StoreCommand.Advance advance) {
-      table.raiseRevision(Math.min(advance.revision(), index));
-      return new Outcome.Txn(/* succeeded= */ true, index, List.of());
-    } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
-      table.leases.skipIds(skip.random());
-      return new Outcome.Applied(index);
-    } else if (command instanceof StoreCommand.AllowLeaseKinds) {
-      return new Outcome.Applied(index);
-    } else {
-      return end(index, ((StoreCommand.LeaseExpire) command).lease());
-    }
+    return switch (command) {
+      case StoreCommand.Put put -> store(index, put.key(), put.value(), put.lease());
+      case StoreCommand.CompareAndSet cas -> compareAndSet(index, cas);
+      case StoreCommand.Delete(_, Bytes key) ->
+          new Outcome.Deleted(table.delete(index, key.shared()), index);
+      case StoreCommand.Txn txn -> transactions.apply(index, txn);
+      case StoreCommand.NestedTxn(_, Step.Branch txn) -> nestedTransactions.apply(index, txn);
+      case StoreCommand.Compact(_, long revision) -> past.compact(index, revision);
+      case StoreCommand.LeaseGrant(_, long ttlMs, LeaseKind kind) -> grant(index, ttlMs, kind);
+      case StoreCommand.LeaseRevoke(_, long lease) -> end(index, lease);
+      case StoreCommand.LeaseExpire(long lease) -> end(index, lease);
+      case StoreCommand.Advance(_, long revision) -> {
+        table.raiseRevision(Math.min(revision, index));
+        yield new Outcome.Txn(/* succeeded= */ true, index, List.of());
+      }
+      case StoreCommand.SkipLeaseIds(long random) -> {
+        table.leases.skipIds(random);
+        yield new Outcome.Applied(index);
+      }
+      case StoreCommand.AllowLeaseKinds _ -> new Outcome.Applied(index);
+    };
   }
 
   /** Completes a remembered outcome for a retry; see {@link Transactions#recall}. */
@@ -50,21 +48,12 @@ final class CommandExecutor {
         : first;
   }
 
-  private Outcome changeKey(long index, StoreCommand.OfKey command) {
-    Bytes key = command.key();
-    if (command instanceof StoreCommand.Put put) {
-      return store(index, key, put.value(), put.lease());
-    } else if (command instanceof StoreCommand.CompareAndSet cas) {
-      Row row = table.get(key);
-      long revision = row == null ? 0 : row.revision();
-      return revision == cas.expected()
-          ? store(index, key, cas.value(), cas.lease())
-          : new Outcome.Mismatch(revision);
-    } else if (command instanceof StoreCommand.Delete) {
-      return new Outcome.Deleted(table.delete(index, key.shared()), index);
-    } else {
-      throw new IllegalStateException("unexpected " + command.getClass());
-    }
+  private Outcome compareAndSet(long index, StoreCommand.CompareAndSet cas) {
+    Row row = table.get(cas.key());
+    long revision = row == null ? 0 : row.revision();
+    return revision == cas.expected()
+        ? store(index, cas.key(), cas.value(), cas.lease())
+        : new Outcome.Mismatch(revision);
   }
 
   private Outcome store(long index, Bytes key, Bytes value, long lease) {

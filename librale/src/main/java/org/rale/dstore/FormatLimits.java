@@ -29,34 +29,43 @@ public record FormatLimits(
     return format < StoreCodec.FORMAT_5 ? FORMER : PRESENT;
   }
 
-  /** Whether the command itself is within these limits, whatever it does to the table. */
+  /** Returns whether the command itself is within these limits, whatever it does to the table. */
   public boolean admit(StoreCommand command) {
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      return ofKey.value().length() <= valueBytes;
-    }
-    if (command instanceof StoreCommand.LeaseGrant grant) {
-      return grant.ttlMs() <= leaseTtlMs;
-    }
-    long bytes = command.payloadBytes();
-    return bytes <= valueBytes || (bytes <= txnBytes && longestValue(command) <= valueBytes);
+    return switch (command) {
+      case StoreCommand.OfKey ofKey -> ofKey.value().length() <= valueBytes;
+      case StoreCommand.LeaseGrant grant -> grant.ttlMs() <= leaseTtlMs;
+      case StoreCommand.Txn txn -> {
+        long bytes = txn.payloadBytes();
+        yield bytes <= valueBytes || (bytes <= txnBytes && longest(values(txn)) <= valueBytes);
+      }
+      case StoreCommand.NestedTxn(_, Step.Branch txn) -> {
+        long bytes = txn.payloadBytes();
+        yield bytes <= valueBytes || (bytes <= txnBytes && longest(values(txn)) <= valueBytes);
+      }
+      case StoreCommand.Compact _,
+          StoreCommand.Advance _,
+          StoreCommand.LeaseRevoke _,
+          StoreCommand.OfLeader _ ->
+          true;
+    };
   }
 
-  private static int longestValue(StoreCommand command) {
-    if (command instanceof StoreCommand.Txn txn) {
-      Stream<TxnOp> steps = Stream.concat(txn.then().stream(), txn.otherwise().stream());
-      return longest(
-          Stream.concat(txn.compares().stream().map(Compare::value), steps.map(TxnOp::value)));
-    }
-    return longest(values(((StoreCommand.NestedTxn) command).txn()));
+  private static Stream<Bytes> values(StoreCommand.Txn txn) {
+    Stream<TxnOp> steps = Stream.concat(txn.then().stream(), txn.otherwise().stream());
+    return Stream.concat(txn.compares().stream().map(Compare::value), steps.map(TxnOp::value));
   }
 
   private static Stream<Bytes> values(Step step) {
-    if (step instanceof Step.Branch branch) {
-      Stream<Step> steps = Stream.concat(branch.then().stream(), branch.otherwise().stream());
-      return Stream.concat(
-          branch.compares().stream().map(RangeCompare::value), steps.flatMap(FormatLimits::values));
-    }
-    return step instanceof Step.Put put ? Stream.ofNullable(put.value()) : Stream.empty();
+    return switch (step) {
+      case Step.Put put -> Stream.ofNullable(put.value());
+      case Step.Branch branch -> {
+        Stream<Step> steps = Stream.concat(branch.then().stream(), branch.otherwise().stream());
+        yield Stream.concat(
+            branch.compares().stream().map(RangeCompare::value),
+            steps.flatMap(FormatLimits::values));
+      }
+      case Step.Delete _, Step.Read _ -> Stream.empty();
+    };
   }
 
   private static int longest(Stream<Bytes> values) {

@@ -168,26 +168,33 @@ final class HashIndex {
   }
 
   private Node insert(Node node, int level, long hash, int number) {
-    if (node instanceof Branch branch) {
-      int slot = slot(hash, level);
-      branch.children[slot] = insert(branch.children[slot], level + 1, hash, number);
-      branch.rows++;
-      return branch;
-    }
-    HashLeaf leaf = (HashLeaf) node;
-    leaf.insert(rows, hash, number);
-    return leaf.size() > LEAF_ROWS && level < LEVELS ? split(leaf, level) : leaf;
+    return switch (node) {
+      case Branch branch -> {
+        int slot = slot(hash, level);
+        branch.children[slot] = insert(branch.children[slot], level + 1, hash, number);
+        branch.rows++;
+        yield branch;
+      }
+      case HashLeaf leaf -> {
+        leaf.insert(rows, hash, number);
+        yield leaf.size() > LEAF_ROWS && level < LEVELS ? split(leaf, level) : leaf;
+      }
+    };
   }
 
   private Node remove(Node node, int level, long hash, byte[] key) {
-    if (node instanceof Branch branch) {
-      int slot = slot(hash, level);
-      branch.children[slot] = remove(branch.children[slot], level + 1, hash, key);
-      branch.rows--;
-      return branch.rows <= COLLAPSE_ROWS ? collapse(branch, level) : branch;
-    }
-    ((HashLeaf) node).remove(rows, hash, key);
-    return node;
+    return switch (node) {
+      case Branch branch -> {
+        int slot = slot(hash, level);
+        branch.children[slot] = remove(branch.children[slot], level + 1, hash, key);
+        branch.rows--;
+        yield branch.rows <= COLLAPSE_ROWS ? collapse(branch, level) : branch;
+      }
+      case HashLeaf leaf -> {
+        leaf.remove(rows, hash, key);
+        yield leaf;
+      }
+    };
   }
 
   private static Branch split(HashLeaf leaf, int level) {
@@ -215,12 +222,13 @@ final class HashIndex {
 
   /** Appends all rows below the node to a leaf, in the order of their hashes. */
   private static void gather(Node node, HashLeaf into) {
-    if (node instanceof Branch branch) {
-      for (Node child : branch.children) {
-        gather(child, into);
+    switch (node) {
+      case Branch branch -> {
+        for (Node child : branch.children) {
+          gather(child, into);
+        }
       }
-    } else {
-      into.append((HashLeaf) node);
+      case HashLeaf leaf -> into.append(leaf);
     }
   }
 

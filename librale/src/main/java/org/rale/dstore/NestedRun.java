@@ -161,13 +161,12 @@ final class NestedRun {
   }
 
   private StepResult run(Step step) {
-    if (step instanceof Step.Put put) {
-      return put(put);
-    }
-    if (step instanceof Step.Delete delete) {
-      return delete(delete);
-    }
-    return step instanceof Step.Branch branch ? run(branch) : read((Step.Read) step);
+    return switch (step) {
+      case Step.Put put -> put(put);
+      case Step.Delete delete -> delete(delete);
+      case Step.Read read -> read(read);
+      case Step.Branch branch -> run(branch);
+    };
   }
 
   private StepResult put(Step.Put put) {

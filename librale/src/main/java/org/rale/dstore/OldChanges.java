@@ -112,12 +112,17 @@ final class OldChanges {
       if (entry.until() <= after) {
         continue;
       }
-      if (entry instanceof Gap gap) {
-        if (!neverDeleted && gap.since() <= last && gap.range().overlaps(range)) {
-          return null;
+      switch (entry) {
+        case Gap gap -> {
+          if (!neverDeleted && gap.since() <= last && gap.range().overlaps(range)) {
+            return null;
+          }
         }
-      } else if (entry.until() <= last && range.contains(entry.key())) {
-        versions.add((Version) entry);
+        case Version version -> {
+          if (version.until() <= last && range.contains(version.key())) {
+            versions.add(version);
+          }
+        }
       }
     }
     versions.sort(BY_KEY_AND_REVISION);

@@ -74,59 +74,47 @@ final class OutcomeCodec {
   }
 
   private static int formatOf(Outcome outcome) {
-    if (outcome instanceof Outcome.Stored
-        || outcome instanceof Outcome.Deleted
-        || outcome instanceof Outcome.Mismatch
-        || outcome instanceof Outcome.Forgotten) {
-      return StoreCodec.FIRST_FORMAT;
-    }
-    if (outcome instanceof Outcome.Txn
-        || outcome instanceof Outcome.LeaseGranted
-        || outcome instanceof Outcome.LeaseEnded
-        || outcome instanceof Outcome.LeaseMissing
-        || outcome instanceof Outcome.LeaseLimit) {
-      return StoreCodec.TXN_FORMAT;
-    }
-    if (outcome instanceof Outcome.Applied
-        || outcome instanceof Outcome.Refused
-        || outcome instanceof Outcome.UnknownRevision
-        || outcome instanceof Outcome.Compacted) {
-      return StoreCodec.NESTED_FORMAT;
-    }
-    throw new IllegalStateException("unexpected " + outcome.getClass());
+    return switch (outcome) {
+      case Outcome.Stored _, Outcome.Deleted _, Outcome.Mismatch _, Outcome.Forgotten _ ->
+          StoreCodec.FIRST_FORMAT;
+      case Outcome.Txn _,
+          Outcome.LeaseGranted _,
+          Outcome.LeaseEnded _,
+          Outcome.LeaseMissing _,
+          Outcome.LeaseLimit _ ->
+          StoreCodec.TXN_FORMAT;
+      case Outcome.Applied _, Outcome.Refused _, Outcome.UnknownRevision _, Outcome.Compacted _ ->
+          StoreCodec.NESTED_FORMAT;
+      case Outcome.NestedTxn _ -> throw neverRemembered();
+    };
+  }
+
+  /** The table remembers a nested transaction as {@link Outcome.Applied}, without its results. */
+  private static IllegalStateException neverRemembered() {
+    return new IllegalStateException("the results of a nested transaction have no encoding");
   }
 
   /** Writes a bare outcome, without its format; the surrounding data has that. */
   static void write(Outcome outcome, ByteWriter writer) {
-    if (outcome instanceof Outcome.Stored stored) {
-      writer.u8(STORED).i64(stored.revision()).i64(stored.createdRevision()).i64(stored.version());
-    } else if (outcome instanceof Outcome.Deleted deleted) {
-      writer.u8(DELETED).u8(deleted.count()).i64(deleted.revision());
-    } else if (outcome instanceof Outcome.Mismatch mismatch) {
-      writer.u8(MISMATCH).i64(mismatch.revision());
-    } else if (outcome instanceof Outcome.Txn txn) {
-      writer.u8(TXN_DONE).bool(txn.succeeded()).i64(txn.revision());
-      TxnCodec.write(txn.results(), writer);
-    } else if (outcome instanceof Outcome.LeaseGranted granted) {
-      writer.u8(GRANTED).i64(granted.lease()).i64(granted.ttlMs());
-    } else if (outcome instanceof Outcome.LeaseEnded ended) {
-      writer.u8(ENDED).i64(ended.lease()).i32(ended.deleted()).i64(ended.revision());
-    } else if (outcome instanceof Outcome.LeaseMissing missing) {
-      writer.u8(MISSING).i64(missing.lease());
-    } else if (outcome instanceof Outcome.LeaseLimit limit) {
-      writer.u8(LIMIT).i64(limit.lease());
-    } else if (outcome instanceof Outcome.Applied applied) {
-      writer.u8(APPLIED).i64(applied.revision());
-    } else if (outcome instanceof Outcome.Refused refused) {
-      writer.u8(REFUSED).u8(REASONS.indexOf(refused));
-    } else if (outcome instanceof Outcome.UnknownRevision unknown) {
-      writer.u8(UNKNOWN_REVISION).i64(unknown.revision()).i64(unknown.nearest());
-    } else if (outcome instanceof Outcome.Compacted compacted) {
-      writer.u8(COMPACTED).i64(compacted.revision());
-    } else if (outcome instanceof Outcome.Forgotten) {
-      writer.u8(FORGOTTEN);
-    } else {
-      throw new IllegalStateException("unexpected " + outcome.getClass());
+    switch (outcome) {
+      case Outcome.Stored(long revision, long created, long version) ->
+          writer.u8(STORED).i64(revision).i64(created).i64(version);
+      case Outcome.Deleted(int count, long revision) -> writer.u8(DELETED).u8(count).i64(revision);
+      case Outcome.Mismatch(long revision) -> writer.u8(MISMATCH).i64(revision);
+      case Outcome.Txn(boolean succeeded, long revision, List<TxnResult> results) ->
+          TxnCodec.write(results, writer.u8(TXN_DONE).bool(succeeded).i64(revision));
+      case Outcome.LeaseGranted(long lease, long ttlMs) -> writer.u8(GRANTED).i64(lease).i64(ttlMs);
+      case Outcome.LeaseEnded(long lease, int deleted, long revision) ->
+          writer.u8(ENDED).i64(lease).i32(deleted).i64(revision);
+      case Outcome.LeaseMissing(long lease) -> writer.u8(MISSING).i64(lease);
+      case Outcome.LeaseLimit(long lease) -> writer.u8(LIMIT).i64(lease);
+      case Outcome.Applied(long revision) -> writer.u8(APPLIED).i64(revision);
+      case Outcome.Refused refused -> writer.u8(REFUSED).u8(REASONS.indexOf(refused));
+      case Outcome.UnknownRevision(long revision, long nearest) ->
+          writer.u8(UNKNOWN_REVISION).i64(revision).i64(nearest);
+      case Outcome.Compacted(long revision) -> writer.u8(COMPACTED).i64(revision);
+      case Outcome.Forgotten _ -> writer.u8(FORGOTTEN);
+      case Outcome.NestedTxn _ -> throw neverRemembered();
     }
   }
 
@@ -171,32 +159,22 @@ final class OutcomeCodec {
 
   /** Returns the size of a bare outcome in bytes. */
   static int bytes(Outcome outcome) {
-    if (outcome instanceof Outcome.Stored) {
-      return 1 + 3 * 8;
-    } else if (outcome instanceof Outcome.Deleted) {
-      return 1 + 1 + 8;
-    } else if (outcome instanceof Outcome.Mismatch) {
-      return 1 + 8;
-    } else if (outcome instanceof Outcome.Txn txn) {
-      return txnBytes(TxnCodec.bytes(txn.results()));
-    } else if (outcome instanceof Outcome.LeaseGranted) {
-      return 1 + 2 * 8;
-    } else if (outcome instanceof Outcome.LeaseEnded) {
-      return 1 + 8 + 4 + 8;
-    } else if (outcome instanceof Outcome.LeaseMissing
-        || outcome instanceof Outcome.LeaseLimit
-        || outcome instanceof Outcome.Applied
-        || outcome instanceof Outcome.Compacted) {
-      return 1 + 8;
-    } else if (outcome instanceof Outcome.UnknownRevision) {
-      return 1 + 2 * 8;
-    } else if (outcome instanceof Outcome.Refused) {
-      return 1 + 1;
-    } else if (outcome instanceof Outcome.Forgotten) {
-      return 1;
-    } else {
-      throw new IllegalStateException("unexpected " + outcome.getClass());
-    }
+    return switch (outcome) {
+      case Outcome.Stored _ -> 1 + 3 * 8;
+      case Outcome.Deleted _ -> 1 + 1 + 8;
+      case Outcome.Txn txn -> txnBytes(TxnCodec.bytes(txn.results()));
+      case Outcome.LeaseGranted _, Outcome.UnknownRevision _ -> 1 + 2 * 8;
+      case Outcome.LeaseEnded _ -> 1 + 8 + 4 + 8;
+      case Outcome.Mismatch _,
+          Outcome.LeaseMissing _,
+          Outcome.LeaseLimit _,
+          Outcome.Applied _,
+          Outcome.Compacted _ ->
+          1 + 8;
+      case Outcome.Refused _ -> 1 + 1;
+      case Outcome.Forgotten _ -> 1;
+      case Outcome.NestedTxn _ -> throw neverRemembered();
+    };
   }
 
   /**
@@ -223,35 +201,25 @@ final class OutcomeCodec {
 
   /** Adds an outcome to a hash. */
   static void digest(Outcome outcome, SipHash hash) {
-    if (outcome instanceof Outcome.Stored stored) {
-      hash.add(STORED).add(stored.revision()).add(stored.createdRevision()).add(stored.version());
-    } else if (outcome instanceof Outcome.Deleted deleted) {
-      hash.add(DELETED).add(deleted.count()).add(deleted.revision());
-    } else if (outcome instanceof Outcome.Mismatch mismatch) {
-      hash.add(MISMATCH).add(mismatch.revision());
-    } else if (outcome instanceof Outcome.Txn txn) {
-      hash.add(TXN_DONE).add(txn.succeeded() ? 1 : 0).add(txn.revision());
-      TxnCodec.digest(txn.results(), hash);
-    } else if (outcome instanceof Outcome.LeaseGranted granted) {
-      hash.add(GRANTED).add(granted.lease()).add(granted.ttlMs());
-    } else if (outcome instanceof Outcome.LeaseEnded ended) {
-      hash.add(ENDED).add(ended.lease()).add(ended.deleted()).add(ended.revision());
-    } else if (outcome instanceof Outcome.LeaseMissing missing) {
-      hash.add(MISSING).add(missing.lease());
-    } else if (outcome instanceof Outcome.LeaseLimit limit) {
-      hash.add(LIMIT).add(limit.lease());
-    } else if (outcome instanceof Outcome.Applied applied) {
-      hash.add(APPLIED).add(applied.revision());
-    } else if (outcome instanceof Outcome.Refused refused) {
-      hash.add(REFUSED).add(REASONS.indexOf(refused));
-    } else if (outcome instanceof Outcome.UnknownRevision unknown) {
-      hash.add(UNKNOWN_REVISION).add(unknown.revision()).add(unknown.nearest());
-    } else if (outcome instanceof Outcome.Compacted compacted) {
-      hash.add(COMPACTED).add(compacted.revision());
-    } else if (outcome instanceof Outcome.Forgotten) {
-      hash.add(FORGOTTEN);
-    } else {
-      throw new IllegalStateException("unexpected " + outcome.getClass());
+    switch (outcome) {
+      case Outcome.Stored(long revision, long created, long version) ->
+          hash.add(STORED).add(revision).add(created).add(version);
+      case Outcome.Deleted(int count, long revision) -> hash.add(DELETED).add(count).add(revision);
+      case Outcome.Mismatch(long revision) -> hash.add(MISMATCH).add(revision);
+      case Outcome.Txn(boolean succeeded, long revision, List<TxnResult> results) ->
+          TxnCodec.digest(results, hash.add(TXN_DONE).add(succeeded ? 1 : 0).add(revision));
+      case Outcome.LeaseGranted(long lease, long ttlMs) -> hash.add(GRANTED).add(lease).add(ttlMs);
+      case Outcome.LeaseEnded(long lease, int deleted, long revision) ->
+          hash.add(ENDED).add(lease).add(deleted).add(revision);
+      case Outcome.LeaseMissing(long lease) -> hash.add(MISSING).add(lease);
+      case Outcome.LeaseLimit(long lease) -> hash.add(LIMIT).add(lease);
+      case Outcome.Applied(long revision) -> hash.add(APPLIED).add(revision);
+      case Outcome.Refused refused -> hash.add(REFUSED).add(REASONS.indexOf(refused));
+      case Outcome.UnknownRevision(long revision, long nearest) ->
+          hash.add(UNKNOWN_REVISION).add(revision).add(nearest);
+      case Outcome.Compacted(long revision) -> hash.add(COMPACTED).add(revision);
+      case Outcome.Forgotten _ -> hash.add(FORGOTTEN);
+      case Outcome.NestedTxn _ -> throw neverRemembered();
     }
   }
 }

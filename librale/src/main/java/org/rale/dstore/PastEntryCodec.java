@@ -26,17 +26,17 @@ final class PastEntryCodec {
 
   /** Writes an entry, in fewer than {@link PastEntry#bytes}. */
   static void write(PastEntry entry, ByteWriter out) {
-    if (entry instanceof Version version) {
-      Row row = version.row();
-      out.u8(version.deleted() ? DELETED : OVERWRITTEN).i64(version.until());
-      out.bytes(Bytes.wrap(row.key()));
-      out.i64(row.revision()).i64(row.createdRevision()).i64(row.version()).i64(row.lease());
-      out.bool(version.hasValue()).bytes(Bytes.wrap(row.value()));
-    } else {
-      Gap gap = (Gap) entry;
-      Bytes end = gap.range().end();
-      out.u8(GAP).i64(gap.until()).bytes(gap.range().from());
-      out.i64(gap.since()).bytes(end == null ? Bytes.EMPTY : end);
+    switch (entry) {
+      case Version(Row row, long until, boolean deleted, boolean hasValue) -> {
+        out.u8(deleted ? DELETED : OVERWRITTEN).i64(until).bytes(Bytes.wrap(row.key()));
+        out.i64(row.revision()).i64(row.createdRevision()).i64(row.version()).i64(row.lease());
+        out.bool(hasValue).bytes(Bytes.wrap(row.value()));
+      }
+      case Gap(KeyRange range, long since, long until) -> {
+        Bytes end = range.end();
+        out.u8(GAP).i64(until).bytes(range.from());
+        out.i64(since).bytes(end == null ? Bytes.EMPTY : end);
+      }
     }
   }
 

@@ -82,9 +82,14 @@ public sealed interface Step {
     public boolean coversRange() {
       for (List<Step> steps : List.of(then, otherwise)) {
         for (Step step : steps) {
-          if ((step instanceof Read read && !read.range().isSingle())
-              || (step instanceof Delete delete && !delete.range().isSingle())
-              || (step instanceof Branch branch && branch.coversRange())) {
+          boolean covers =
+              switch (step) {
+                case Put _ -> false;
+                case Read read -> !read.range().isSingle();
+                case Delete delete -> !delete.range().isSingle();
+                case Branch branch -> branch.coversRange();
+              };
+          if (covers) {
             return true;
           }
         }
@@ -124,9 +129,11 @@ public sealed interface Step {
 
   /** Returns whether the step may change anything. */
   default boolean mayChange() {
-    return this instanceof Branch branch
-        ? branch.then().stream().anyMatch(Step::mayChange)
-            || branch.otherwise().stream().anyMatch(Step::mayChange)
-        : !(this instanceof Read);
+    return switch (this) {
+      case Put _, Delete _ -> true;
+      case Read _ -> false;
+      case Branch(_, List<Step> then, List<Step> otherwise) ->
+          then.stream().anyMatch(Step::mayChange) || otherwise.stream().anyMatch(Step::mayChange);
+    };
   }
 }

@@ -53,21 +53,23 @@ final class StepCodec {
   }
 
   private static void write(Step step, ByteWriter out) {
-    if (step instanceof Step.Put put) {
-      Bytes value = put.value();
-      out.u8(PUT).bytes(StoreCodec.checkedKey(put.key())).i64(put.lease()).bool(value != null);
-      if (value != null) {
-        out.bytes(StoreCodec.checked(value));
+    switch (step) {
+      case Step.Put(Bytes key, long lease, Bytes value, boolean previous) -> {
+        out.u8(PUT).bytes(StoreCodec.checkedKey(key)).i64(lease).bool(value != null);
+        if (value != null) {
+          out.bytes(StoreCodec.checked(value));
+        }
+        out.bool(previous);
       }
-      out.bool(put.previous());
-    } else if (step instanceof Step.Delete delete) {
-      write(delete.range(), out.u8(DELETE));
-      out.bool(delete.previous());
-    } else if (step instanceof Step.Read read) {
-      write(read.range(), out.u8(READ));
-      out.i32(read.limit()).i64(read.at());
-    } else {
-      write((Step.Branch) step, out.u8(BRANCH));
+      case Step.Delete(KeyRange range, boolean previous) -> {
+        write(range, out.u8(DELETE));
+        out.bool(previous);
+      }
+      case Step.Read(KeyRange range, int limit, long at, _) -> {
+        write(range, out.u8(READ));
+        out.i32(limit).i64(at);
+      }
+      case Step.Branch branch -> write(branch, out.u8(BRANCH));
     }
   }
 

@@ -72,16 +72,13 @@ final class StepRules {
   }
 
   private static long payloadBytes(Step step) {
-    if (step instanceof Step.Put put) {
-      Bytes value = put.value();
-      return (long) put.key().length() + (value == null ? 0 : value.length());
-    }
-    if (step instanceof Step.Delete delete) {
-      return delete.range().length();
-    }
-    return step instanceof Step.Branch branch
-        ? payloadBytes(branch)
-        : ((Step.Read) step).range().length();
+    return switch (step) {
+      case Step.Put(Bytes key, _, Bytes value, _) ->
+          (long) key.length() + (value == null ? 0 : value.length());
+      case Step.Delete delete -> delete.range().length();
+      case Step.Read read -> read.range().length();
+      case Step.Branch branch -> payloadBytes(branch);
+    };
   }
 
   private static List<Step> all(Step.Branch branch) {
@@ -123,7 +120,7 @@ final class StepRules {
       }
     }
     for (Step step : all(branch)) {
-      String bad = step instanceof Step.Branch inner ? outOfBounds(inner) : outOfBounds(step);
+      String bad = outOfBounds(step);
       if (bad != null) {
         return bad;
       }
@@ -132,25 +129,29 @@ final class StepRules {
   }
 
   private static @Nullable String outOfBounds(Step step) {
-    if (step instanceof Step.Put put) {
-      Bytes value = put.value();
-      if (put.key().isEmpty()) {
-        return "an empty key";
-      }
-      if (put.lease() < Step.KEEP_LEASE) {
-        return "a negative lease";
-      }
-      return put.key().length() > StoreLimits.MAX_KEY_BYTES
-              || (value != null && value.length() > StoreLimits.MAX_VALUE_BYTES)
-          ? "a key or value that is too long"
-          : null;
+    return switch (step) {
+      case Step.Put put -> outOfBounds(put);
+      case Step.Read(KeyRange range, int limit, long at, _) ->
+          limit < 0 || limit > StoreLimits.MAX_READ_ROWS || at < 0
+              ? "a read of " + limit + " keys at revision " + at
+              : isTooLong(range) ? "a key that is too long" : null;
+      case Step.Delete(KeyRange range, _) -> isTooLong(range) ? "a key that is too long" : null;
+      case Step.Branch branch -> outOfBounds(branch);
+    };
+  }
+
+  private static @Nullable String outOfBounds(Step.Put put) {
+    Bytes value = put.value();
+    if (put.key().isEmpty()) {
+      return "an empty key";
     }
-    if (step instanceof Step.Read read) {
-      return read.limit() < 0 || read.limit() > StoreLimits.MAX_READ_ROWS || read.at() < 0
-          ? "a read of " + read.limit() + " keys at revision " + read.at()
-          : isTooLong(read.range()) ? "a key that is too long" : null;
+    if (put.lease() < Step.KEEP_LEASE) {
+      return "a negative lease";
     }
-    return isTooLong(((Step.Delete) step).range()) ? "a key that is too long" : null;
+    return put.key().length() > StoreLimits.MAX_KEY_BYTES
+            || (value != null && value.length() > StoreLimits.MAX_VALUE_BYTES)
+        ? "a key or value that is too long"
+        : null;
   }
 
   private static boolean isTooLong(KeyRange range) {
@@ -164,9 +165,11 @@ final class StepRules {
     long oldest = 0;
     for (Step step : all(branch)) {
       long at =
-          step instanceof Step.Read read
-              ? read.at()
-              : step instanceof Step.Branch inner ? oldestRead(inner) : 0;
+          switch (step) {
+            case Step.Read read -> read.at();
+            case Step.Branch inner -> oldestRead(inner);
+            case Step.Put _, Step.Delete _ -> 0;
+          };
       oldest = oldest == 0 ? at : at == 0 ? oldest : Math.min(oldest, at);
     }
     return oldest;
@@ -185,22 +188,21 @@ final class StepRules {
 
   private @Nullable Bytes take(Step step) {
     StepRules more = new StepRules();
-    if (step instanceof Step.Put put) {
-      more.puts.add(put.key());
-    } else if (step instanceof Step.Delete delete) {
-      more.deletes.add(delete.range());
-    } else if (step instanceof Step.Branch branch) {
-      // Only one of the two lists is carried out, so both may change the same key.
-      StepRules other = new StepRules();
-      Bytes twice = more.takeAll(branch.then());
-      twice = twice == null ? other.takeAll(branch.otherwise()) : twice;
-      if (twice != null) {
-        return twice;
+    switch (step) {
+      case Step.Put put -> more.puts.add(put.key());
+      case Step.Delete delete -> more.deletes.add(delete.range());
+      case Step.Read _ -> {}
+      case Step.Branch branch -> {
+        // Only one of the two lists is carried out, so both may change the same key.
+        StepRules other = new StepRules();
+        Bytes twice = more.takeAll(branch.then());
+        twice = twice == null ? other.takeAll(branch.otherwise()) : twice;
+        if (twice != null) {
+          return twice;
+        }
+        more.puts.addAll(other.puts);
+        more.deletes.addAll(other.deletes);
       }
-      more.puts.addAll(other.puts);
-      more.deletes.addAll(other.deletes);
-    } else if (!(step instanceof Step.Read)) {
-      throw new IllegalStateException("unexpected " + step.getClass());
     }
     return add(more);
   }

@@ -95,36 +95,21 @@ public final class StoreCodec {
 
   /** Returns the format in which the command is encoded. */
   public static int formatOf(StoreCommand command) {
-    if (command instanceof StoreCommand.AllowLeaseKinds
-        || (command instanceof StoreCommand.LeaseGrant grant
-            && grant.kind() != LeaseKind.ORDINARY)) {
-      return LEASE_KINDS_FORMAT;
-    }
-    if (command instanceof StoreCommand.Advance || !FormatLimits.FORMER.admit(command)) {
-      return FORMAT_5;
-    }
-    if (command instanceof StoreCommand.NestedTxn || command instanceof StoreCommand.Compact) {
-      return NESTED_FORMAT;
-    }
-    if (command instanceof StoreCommand.SkipLeaseIds) {
-      return LEASE_IDS_FORMAT;
-    }
-    if (command instanceof StoreCommand.Put put) {
-      return put.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
-    }
-    if (command instanceof StoreCommand.CompareAndSet cas) {
-      return cas.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
-    }
-    if (command instanceof StoreCommand.Delete) {
-      return FIRST_FORMAT;
-    }
-    if (command instanceof StoreCommand.Txn
-        || command instanceof StoreCommand.LeaseGrant
-        || command instanceof StoreCommand.LeaseRevoke
-        || command instanceof StoreCommand.LeaseExpire) {
-      return TXN_FORMAT;
-    }
-    throw new IllegalStateException("unexpected " + command.getClass());
+    int ofKind =
+        switch (command) {
+          case StoreCommand.Put put -> put.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
+          case StoreCommand.CompareAndSet cas -> cas.lease() == 0 ? FIRST_FORMAT : TXN_FORMAT;
+          case StoreCommand.Delete _ -> FIRST_FORMAT;
+          case StoreCommand.Txn _, StoreCommand.LeaseRevoke _, StoreCommand.LeaseExpire _ ->
+              TXN_FORMAT;
+          case StoreCommand.LeaseGrant grant ->
+              grant.kind() == LeaseKind.ORDINARY ? TXN_FORMAT : LEASE_KINDS_FORMAT;
+          case StoreCommand.NestedTxn _, StoreCommand.Compact _ -> NESTED_FORMAT;
+          case StoreCommand.SkipLeaseIds _ -> LEASE_IDS_FORMAT;
+          case StoreCommand.Advance _ -> FORMAT_5;
+          case StoreCommand.AllowLeaseKinds _ -> LEASE_KINDS_FORMAT;
+        };
+    return FormatLimits.FORMER.admit(command) ? ofKind : Math.max(ofKind, FORMAT_5);
   }
 
   /**
@@ -134,45 +119,48 @@ public final class StoreCodec {
    *     check clients' commands before, because everything in the log must be applicable
    */
   public static Bytes encode(StoreCommand command) {
-    if (command instanceof StoreCommand.Put put) {
-      ByteWriter out = begin(PUT, command, overhead(put)).bytes(checkedKey(put.key()));
-      return lease(out, put, put.lease()).bytes(checked(put.value())).finish();
-    } else if (command instanceof StoreCommand.CompareAndSet cas) {
-      ByteWriter out = begin(COMPARE_AND_SET, command).bytes(checkedKey(cas.key()));
-      out.i64(checked(cas.expected(), "expected revision"));
-      return lease(out, cas, cas.lease()).bytes(checked(cas.value())).toBytes();
-    } else if (command instanceof StoreCommand.Delete delete) {
-      return begin(DELETE, command).bytes(checkedKey(delete.key())).toBytes();
-    } else if (command instanceof StoreCommand.Txn txn) {
-      checkFault(txn.fault());
-      ByteWriter out = begin(TXN, command);
-      TxnCodec.write(txn, out);
-      return out.toBytes();
-    } else if (command instanceof StoreCommand.NestedTxn nested) {
-      checkFault(nested.fault());
-      ByteWriter out = begin(NESTED_TXN, command);
-      StepCodec.write(nested.txn(), out);
-      return out.toBytes();
-    } else if (command instanceof StoreCommand.Compact compact) {
-      return begin(COMPACT, command).i64(checked(compact.revision(), "revision")).toBytes();
-    } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      long ttlMs = grant.ttlMs();
-      if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
-        throw new IllegalArgumentException("a lease of " + ttlMs + " ms");
+    return switch (command) {
+      case StoreCommand.Put put -> {
+        ByteWriter out = begin(PUT, command, overhead(put)).bytes(checkedKey(put.key()));
+        yield lease(out, put, put.lease()).bytes(checked(put.value())).finish();
       }
-      return begin(GRANT, command).i64(grant.kind().pack(ttlMs)).toBytes();
-    } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      return begin(REVOKE, command).i64(checked(revoke.lease(), "lease")).toBytes();
-    } else if (command instanceof StoreCommand.Advance advance) {
-      return begin(ADVANCE, command).i64(checked(advance.revision(), "revision")).toBytes();
-    } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
-      return begin(SKIP_LEASE_IDS, command).i64(checked(skip.random(), "number")).toBytes();
-    } else if (command instanceof StoreCommand.AllowLeaseKinds) {
-      return begin(ALLOW_LEASE_KINDS, command).toBytes();
-    } else {
-      long lease = ((StoreCommand.LeaseExpire) command).lease();
-      return begin(EXPIRE, command).i64(checked(lease, "lease")).toBytes();
-    }
+      case StoreCommand.CompareAndSet cas -> {
+        ByteWriter out = begin(COMPARE_AND_SET, command).bytes(checkedKey(cas.key()));
+        out.i64(checked(cas.expected(), "expected revision"));
+        yield lease(out, cas, cas.lease()).bytes(checked(cas.value())).toBytes();
+      }
+      case StoreCommand.Delete(_, Bytes key) ->
+          begin(DELETE, command).bytes(checkedKey(key)).toBytes();
+      case StoreCommand.Txn txn -> {
+        checkFault(txn.fault());
+        ByteWriter out = begin(TXN, command);
+        TxnCodec.write(txn, out);
+        yield out.toBytes();
+      }
+      case StoreCommand.NestedTxn nested -> {
+        checkFault(nested.fault());
+        ByteWriter out = begin(NESTED_TXN, command);
+        StepCodec.write(nested.txn(), out);
+        yield out.toBytes();
+      }
+      case StoreCommand.LeaseGrant(_, long ttlMs, LeaseKind kind) -> {
+        if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
+          throw new IllegalArgumentException("a lease of " + ttlMs + " ms");
+        }
+        yield begin(GRANT, command).i64(kind.pack(ttlMs)).toBytes();
+      }
+      case StoreCommand.LeaseRevoke(_, long lease) ->
+          begin(REVOKE, command).i64(checked(lease, "lease")).toBytes();
+      case StoreCommand.LeaseExpire(long lease) ->
+          begin(EXPIRE, command).i64(checked(lease, "lease")).toBytes();
+      case StoreCommand.Compact(_, long revision) ->
+          begin(COMPACT, command).i64(checked(revision, "revision")).toBytes();
+      case StoreCommand.Advance(_, long revision) ->
+          begin(ADVANCE, command).i64(checked(revision, "revision")).toBytes();
+      case StoreCommand.SkipLeaseIds(long random) ->
+          begin(SKIP_LEASE_IDS, command).i64(checked(random, "number")).toBytes();
+      case StoreCommand.AllowLeaseKinds _ -> begin(ALLOW_LEASE_KINDS, command).toBytes();
+    };
   }
 
   private static void checkFault(@Nullable String fault) {

@@ -29,18 +29,19 @@ final class Transactions {
     List<TxnResult> results = new ArrayList<>(steps.size());
     int room = StoreLimits.MAX_TXN_READ_BYTES;
     for (TxnOp step : steps) {
-      if (step instanceof TxnOp.Put put) {
-        Row row = table.put(index, put.key(), put.value(), put.lease());
-        results.add(new TxnResult.Stored(row.createdRevision(), row.version()));
-      } else if (step instanceof TxnOp.Delete) {
-        results.add(TxnResult.Deleted.of(table.delete(index, step.key().shared())));
-      } else if (step instanceof TxnOp.Get) {
-        TxnResult.Got got = get(step.key(), room);
-        room -= got.value() == null ? 0 : got.value().length();
-        results.add(got);
-      } else {
-        throw new IllegalStateException("unexpected " + step.getClass());
-      }
+      results.add(
+          switch (step) {
+            case TxnOp.Put(Bytes key, Bytes value, long lease) -> {
+              Row row = table.put(index, key, value, lease);
+              yield new TxnResult.Stored(row.createdRevision(), row.version());
+            }
+            case TxnOp.Delete(Bytes key) -> TxnResult.Deleted.of(table.delete(index, key.shared()));
+            case TxnOp.Get(Bytes key) -> {
+              TxnResult.Got got = get(key, room);
+              room -= got.value() == null ? 0 : got.value().length();
+              yield got;
+            }
+          });
     }
     return new Outcome.Txn(succeeded, index, results);
   }

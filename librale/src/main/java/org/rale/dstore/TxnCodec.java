@@ -56,24 +56,15 @@ final class TxnCodec {
   }
 
   private static void write(TxnOp op, ByteWriter out) {
-    out.u8(kind(op));
-    out.bytes(StoreCodec.checkedKey(op.key()));
-    if (op instanceof TxnOp.Put put) {
-      out.i64(StoreCodec.checked(put.lease(), "lease")).bytes(StoreCodec.checked(put.value()));
+    Bytes key = StoreCodec.checkedKey(op.key());
+    switch (op) {
+      case TxnOp.Put(_, Bytes value, long lease) -> {
+        out.u8(PUT).bytes(key);
+        out.i64(StoreCodec.checked(lease, "lease")).bytes(StoreCodec.checked(value));
+      }
+      case TxnOp.Delete _ -> out.u8(DELETE).bytes(key);
+      case TxnOp.Get _ -> out.u8(GET).bytes(key);
     }
-  }
-
-  private static int kind(TxnOp op) {
-    if (op instanceof TxnOp.Put) {
-      return PUT;
-    }
-    if (op instanceof TxnOp.Delete) {
-      return DELETE;
-    }
-    if (op instanceof TxnOp.Get) {
-      return GET;
-    }
-    throw new IllegalStateException("unexpected " + op.getClass());
   }
 
   static StoreCommand.Txn read(Origin origin, ByteReader in) throws MalformedException {
@@ -134,13 +125,11 @@ final class TxnCodec {
   static void write(List<TxnResult> results, ByteWriter out) {
     out.u8(results.size());
     for (TxnResult result : results) {
-      if (result instanceof TxnResult.Stored stored) {
-        out.u8(PUT).i64(stored.createdRevision()).i64(stored.version());
-      } else if (result instanceof TxnResult.Deleted deleted) {
-        out.u8(DELETE).u8(deleted.count());
-      } else {
-        TxnResult.Got got = (TxnResult.Got) result;
-        out.u8(GET).i64(got.revision()).i64(got.createdRevision()).i64(got.version());
+      switch (result) {
+        case TxnResult.Stored(long created, long version) -> out.u8(PUT).i64(created).i64(version);
+        case TxnResult.Deleted(int count) -> out.u8(DELETE).u8(count);
+        case TxnResult.Got(long revision, long created, long version, _) ->
+            out.u8(GET).i64(revision).i64(created).i64(version);
       }
     }
   }
@@ -167,15 +156,12 @@ final class TxnCodec {
   static int bytes(List<TxnResult> results) {
     int bytes = 1;
     for (TxnResult result : results) {
-      if (result instanceof TxnResult.Stored) {
-        bytes += 1 + 2 * 8;
-      } else if (result instanceof TxnResult.Deleted) {
-        bytes += 1 + 1;
-      } else if (result instanceof TxnResult.Got) {
-        bytes += 1 + 3 * 8;
-      } else {
-        throw new IllegalStateException("unexpected " + result.getClass());
-      }
+      bytes +=
+          switch (result) {
+            case TxnResult.Stored _ -> 1 + 2 * 8;
+            case TxnResult.Deleted _ -> 1 + 1;
+            case TxnResult.Got _ -> 1 + 3 * 8;
+          };
     }
     return bytes;
   }
@@ -190,13 +176,12 @@ final class TxnCodec {
 
   static void digest(List<TxnResult> results, SipHash hash) {
     for (TxnResult result : results) {
-      if (result instanceof TxnResult.Stored stored) {
-        hash.add(PUT).add(stored.createdRevision()).add(stored.version());
-      } else if (result instanceof TxnResult.Deleted deleted) {
-        hash.add(DELETE).add(deleted.count());
-      } else {
-        TxnResult.Got got = (TxnResult.Got) result;
-        hash.add(GET).add(got.revision()).add(got.createdRevision()).add(got.version());
+      switch (result) {
+        case TxnResult.Stored(long created, long version) ->
+            hash.add(PUT).add(created).add(version);
+        case TxnResult.Deleted(int count) -> hash.add(DELETE).add(count);
+        case TxnResult.Got(long revision, long created, long version, _) ->
+            hash.add(GET).add(revision).add(created).add(version);
       }
     }
   }

@@ -20,13 +20,11 @@ public record Entry(long index, long term, Payload payload) {
 
   /** Returns about how many bytes the entry takes in memory. */
   public long memoryBytes() {
-    if (payload instanceof Payload.Command command) {
-      return (long) OVERHEAD + command.bytes().length();
-    }
-    if (payload instanceof Payload.Members members) {
-      return OVERHEAD * (1L + members.membership().size());
-    }
-    return OVERHEAD;
+    return switch (payload) {
+      case Payload.Command command -> (long) OVERHEAD + command.bytes().length();
+      case Payload.Members(Membership membership) -> OVERHEAD * (1L + membership.size());
+      case Payload.Empty _ -> OVERHEAD;
+    };
   }
 
   /** Returns about how much memory all these entries take, in bytes. */

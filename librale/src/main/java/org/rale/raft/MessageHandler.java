@@ -78,50 +78,129 @@ final class MessageHandler {
       answerOldTerm(from, message);
       return;
     }
-    if (isSentByLeader(message)) {
-      if (roles.leading() != null) {
-        core.out.note(
-            Event.Level.ERROR,
-            "node " + from + " claims to lead term " + core.term() + ", which this node leads");
-        following.quitIfAlone();
-        if (following.hasQuit()) {
-          roles.resign();
-        }
-        return;
-      }
-      hearLeader(from);
-      fromLeader(from, message);
-    } else {
-      fromPeer(from, message);
-    }
+    dispatch(from, message);
   }
 
   private static boolean isVoteRequest(Message message) {
     return message instanceof Message.PreVoteRequest || message instanceof Message.VoteRequest;
   }
 
-  /** Whether only a leader sends this kind of message. */
-  private static boolean isSentByLeader(Message message) {
-    return message instanceof Message.AppendRequest
-        || message instanceof Message.Heartbeat
-        || message instanceof Message.SnapshotPiece;
-  }
-
+  /** Tells the sender of a request from an earlier term that its term is over. */
   private void answerOldTerm(int from, Message message) {
-    if (message instanceof Message.VoteRequest request) {
-      election.onLateVoteRequest(from, request);
-    } else if (message instanceof Message.AppendRequest request) {
-      following.refuseOldLeader(from, request);
-    } else if (message instanceof Message.Heartbeat || message instanceof Message.SnapshotPiece) {
-      core.out.sendDurably(
-          from,
-          new Message.HeartbeatResponse(core.term(), 0, Message.HeartbeatResponse.LOSS_UNKNOWN));
-    } else if (message instanceof Message.ReadIndexRequest request) {
-      core.out.send(from, new Message.ReadIndexResponse(core.term(), request.id(), -1));
+    switch (message) {
+      case Message.VoteRequest request -> election.onLateVoteRequest(from, request);
+      case Message.AppendRequest request -> following.refuseOldLeader(from, request);
+      case Message.Heartbeat _, Message.SnapshotPiece _ ->
+          core.out.sendDurably(
+              from,
+              new Message.HeartbeatResponse(
+                  core.term(), 0, Message.HeartbeatResponse.LOSS_UNKNOWN));
+      case Message.ReadIndexRequest request -> refuseRead(from, request);
+      case Message.VoteResponse _,
+          Message.AppendResponse _,
+          Message.HeartbeatResponse _,
+          Message.SnapshotResponse _,
+          Message.ReadIndexResponse _,
+          Message.Syncing _,
+          Message.TimeoutNow _ -> {}
+      case Message.PreVoteRequest _, Message.PreVoteResponse _, Message.Paused _ ->
+          throw new IllegalStateException("handled in any earlier term: " + message);
     }
   }
 
-  private void hearLeader(int from) {
+  private void refuseRead(int from, Message.ReadIndexRequest request) {
+    core.out.send(from, new Message.ReadIndexResponse(core.term(), request.id(), -1));
+  }
+
+  /** Passes a message of the current term to the rules that it is for. */
+  private void dispatch(int from, Message message) {
+    Leading leading = roles.leading();
+    // Answers count only for a leader, and only from the nodes to which it replicates.
+    Leading senderLeader = leading != null && leading.replication().isPeer(from) ? leading : null;
+    switch (message) {
+      case Message.AppendRequest request -> {
+        if (acceptLeader(from)) {
+          following.onAppend(from, request);
+        }
+      }
+      case Message.Heartbeat heartbeat -> {
+        if (acceptLeader(from)) {
+          following.onHeartbeat(from, heartbeat);
+        }
+      }
+      case Message.SnapshotPiece piece -> {
+        if (acceptLeader(from)) {
+          following.onPiece(from, piece);
+        }
+      }
+      case Message.AppendResponse response -> {
+        if (senderLeader != null) {
+          senderLeader.onAppendResponse(from, response);
+        }
+      }
+      case Message.HeartbeatResponse response -> {
+        if (senderLeader != null) {
+          senderLeader.onHeartbeatResponse(from, response);
+        }
+      }
+      case Message.SnapshotResponse response -> {
+        if (senderLeader != null) {
+          senderLeader.onSnapshotResponse(from, response);
+        }
+      }
+      case Message.Syncing _ -> {
+        if (leading == null) {
+          election.onSyncing(from);
+        } else if (senderLeader != null) {
+          senderLeader.replication().peer(from).syncing(core.now);
+        }
+      }
+      case Message.ReadIndexRequest request -> {
+        if (leading == null) {
+          refuseRead(from, request);
+        } else {
+          leading.read(from, request.id());
+        }
+      }
+      case Message.ReadIndexResponse response -> {
+        following.learnCommit(response.index());
+        reads.answered(response);
+      }
+      case Message.VoteRequest request -> election.onVoteRequest(from, request);
+      case Message.VoteResponse response -> {
+        if (election.onVoteResponse(from, response)) {
+          roles.lead();
+        }
+      }
+      case Message.TimeoutNow _ -> {
+        if (from == core.leaderId()) {
+          // The campaign starts a new term, in which answers of the old leader are ignored.
+          reads.refuseAll();
+          election.timeoutNow(from);
+        }
+      }
+      // Only an answer from a later term gets here, and adopting that term ended the campaign.
+      case Message.PreVoteResponse _ -> {}
+      case Message.PreVoteRequest _, Message.Paused _ ->
+          throw new IllegalStateException("handled in any term: " + message);
+    }
+  }
+
+  /**
+   * Follows the sender of a message that only a leader sends. Returns false instead if this node
+   * leads the same term.
+   */
+  private boolean acceptLeader(int from) {
+    if (roles.leading() != null) {
+      core.out.note(
+          Event.Level.ERROR,
+          "node " + from + " claims to lead term " + core.term() + ", which this node leads");
+      following.quitIfAlone();
+      if (following.hasQuit()) {
+        roles.resign();
+      }
+      return false;
+    }
     election.heardLeader();
     if (core.role() != Role.FOLLOWER || core.leaderId() != from) {
       boolean newLeader = core.leaderId() != from;
@@ -131,60 +210,6 @@ final class MessageHandler {
       }
     }
     core.timer.heard(from, core.term(), core.now);
-  }
-
-  private void fromLeader(int from, Message message) {
-    if (message instanceof Message.AppendRequest request) {
-      following.onAppend(from, request);
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      following.onHeartbeat(from, heartbeat);
-    } else if (message instanceof Message.SnapshotPiece piece) {
-      following.onPiece(from, piece);
-    } else {
-      throw new IllegalStateException("unexpected " + message);
-    }
-  }
-
-  private void fromPeer(int from, Message message) {
-    Leading leading = roles.leading();
-    if (message instanceof Message.VoteRequest request) {
-      election.onVoteRequest(from, request);
-    } else if (message instanceof Message.VoteResponse response) {
-      if (election.onVoteResponse(from, response)) {
-        roles.lead();
-      }
-    } else if (message instanceof Message.TimeoutNow && from == core.leaderId()) {
-      // The campaign starts a new term, in which answers of the old leader are ignored.
-      reads.refuseAll();
-      election.timeoutNow(from);
-    } else if (message instanceof Message.ReadIndexResponse response) {
-      following.learnCommit(response.index());
-      reads.answered(response);
-    } else if (message instanceof Message.ReadIndexRequest request) {
-      if (leading == null) {
-        core.out.send(from, new Message.ReadIndexResponse(core.term(), request.id(), -1));
-      } else {
-        leading.read(from, request.id());
-      }
-    } else if (message instanceof Message.Syncing && leading == null) {
-      election.onSyncing(from);
-    } else if (leading != null && leading.replication().isPeer(from)) {
-      fromFollower(leading, from, message);
-    }
-  }
-
-  private void fromFollower(Leading leading, int from, Message message) {
-    if (message instanceof Message.AppendResponse response) {
-      leading.onAppendResponse(from, response);
-    } else if (message instanceof Message.HeartbeatResponse response) {
-      leading.onHeartbeatResponse(from, response);
-    } else if (message instanceof Message.SnapshotResponse response) {
-      leading.onSnapshotResponse(from, response);
-    } else if (message instanceof Message.Syncing) {
-      leading.replication().peer(from).syncing(core.now);
-    } else if (!(message instanceof Message.TimeoutNow)) {
-      // A TimeoutNow counts only if it comes from the leader that this node follows.
-      throw new IllegalStateException("unexpected " + message);
-    }
+    return true;
   }
 }

@@ -3,6 +3,7 @@ package org.rale.raft;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
 
 /**
  * The Raft state machine of one node.
@@ -58,43 +59,61 @@ public final class Raft {
   /** Takes one input. Its effects are collected until the next {@link #drain}. */
   public void step(Input input) {
     Leading leading = roles.leading();
-    if (input instanceof Input.Received received) {
-      messages.receive(received.from(), received.message());
-    } else if (input instanceof Input.Tick) {
-      tick();
-    } else if (input instanceof Input.Persisted persisted) {
-      core.delays.synced(core.out.waitingSince(core.now), core.now);
-      core.out.persisted(persisted.batch());
-      if (election.ownVoteDurable()) {
-        roles.lead();
+    switch (input) {
+      case Input.Received(int from, Message message) -> messages.receive(from, message);
+      case Input.Tick _ -> tick();
+      case Input.Persisted(long batch) -> {
+        core.delays.synced(core.out.waitingSince(core.now), core.now);
+        core.out.persisted(batch);
+        if (election.ownVoteDurable()) {
+          roles.lead();
+        }
       }
-    } else if (input instanceof Input.SnapshotArrived arrived) {
-      following.snapshotArrived(arrived.from(), arrived.meta());
-    } else if (input instanceof Input.Installed installed) {
-      following.installed(installed.meta());
-    } else if (input instanceof Input.Woke woke) {
-      woke(woke.missedTicks());
-    } else if (input instanceof Input.Resign) {
-      roles.resign();
-    } else if (input instanceof Input.Retire) {
-      roles.resign();
-      core.retire();
-    } else if (input instanceof Input.LinkBroken broken) {
-      if (leading != null) {
-        leading.replication().linkBroken(broken.peer());
+      case Input.Propose(long token, Bytes command) -> {
+        if (leading == null) {
+          refuse(token);
+        } else {
+          leading.propose(token, command);
+        }
       }
-    } else if (input instanceof Input.PathChanged changed) {
-      pathChanged(changed.peer());
-    } else if (input instanceof Input.Unlinked unlinked) {
-      core.timer.unlinked(unlinked.peer());
-      if (leading != null) {
-        leading.replication().linkBroken(unlinked.peer());
-        leading.transfers().unlinked(unlinked.peer());
+      case Input.Read(long token) -> read(token);
+      case Input.ChangeMembership(long token, Membership next) -> {
+        if (leading == null) {
+          refuse(token);
+        } else {
+          leading.changeMembership(token, next);
+        }
       }
-    } else if (input instanceof Input.PeerPriority peer) {
-      core.timer.linked(peer.peer(), peer.priority());
-    } else {
-      request(input);
+      case Input.Transfer(long token, int target) -> {
+        if (leading == null) {
+          refuse(token);
+        } else {
+          leading.transfers().transfer(token, target);
+        }
+      }
+      case Input.SnapshotArrived(int from, SnapshotMeta meta) ->
+          following.snapshotArrived(from, meta);
+      case Input.Installed(SnapshotMeta meta) -> following.installed(meta);
+      case Input.Woke(int missedTicks) -> woke(missedTicks);
+      case Input.Resign _ -> roles.resign();
+      case Input.Retire _ -> {
+        roles.resign();
+        core.retire();
+      }
+      case Input.LinkBroken(int peer) -> {
+        if (leading != null) {
+          leading.replication().linkBroken(peer);
+        }
+      }
+      case Input.PathChanged(int peer) -> pathChanged(peer);
+      case Input.Unlinked(int peer) -> {
+        core.timer.unlinked(peer);
+        if (leading != null) {
+          leading.replication().linkBroken(peer);
+          leading.transfers().unlinked(peer);
+        }
+      }
+      case Input.PeerPriority(int peer, int priority) -> core.timer.linked(peer, priority);
     }
   }
 
@@ -298,33 +317,6 @@ public final class Raft {
         || (!committed.isEmpty()
             && !committed.contains(core.self())
             && !core.membership().contains(core.self()));
-  }
-
-  private void request(Input input) {
-    Leading leading = roles.leading();
-    if (input instanceof Input.Propose propose) {
-      if (leading == null) {
-        refuse(propose.token());
-      } else {
-        leading.propose(propose.token(), propose.command());
-      }
-    } else if (input instanceof Input.Read read) {
-      read(read.token());
-    } else if (input instanceof Input.ChangeMembership change) {
-      if (leading == null) {
-        refuse(change.token());
-      } else {
-        leading.changeMembership(change.token(), change.next());
-      }
-    } else if (input instanceof Input.Transfer transfer) {
-      if (leading == null) {
-        refuse(transfer.token());
-      } else {
-        leading.transfers().transfer(transfer.token(), transfer.target());
-      }
-    } else {
-      throw new IllegalStateException("unexpected " + input);
-    }
   }
 
   private void read(long token) {

@@ -130,19 +130,52 @@ public final class Admission {
             .orElse(true);
   }
 
-  /** Whether a candidate or a leader counts the message towards a majority. */
+  /** Returns whether a candidate or a leader counts the message towards a majority. */
   private static boolean isAnswer(PeerMessage message) {
-    if (message instanceof PeerMessage.Leases leases) {
-      return leases.message() instanceof LeaseMessage.Noted
-          || leases.message() instanceof LeaseMessage.Report;
-    }
-    return message instanceof PeerMessage.Raft raft
-        && (raft.message() instanceof Message.PreVoteResponse
-            || raft.message() instanceof Message.VoteResponse
-            || raft.message() instanceof Message.AppendResponse
-            || raft.message() instanceof Message.HeartbeatResponse
-            || raft.message() instanceof Message.SnapshotResponse
-            || raft.message() instanceof Message.Syncing);
+    return switch (message) {
+      case PeerMessage.Raft(Message raft) -> isAnswer(raft);
+      case PeerMessage.Leases(LeaseMessage leases) ->
+          switch (leases) {
+            case LeaseMessage.Noted _, LeaseMessage.Report _ -> true;
+            case LeaseMessage.Renewed _, LeaseMessage.Summary _, LeaseMessage.Query _ -> false;
+          };
+      case PeerMessage.Forward _,
+          PeerMessage.ForwardReply _,
+          PeerMessage.ForwardLost _,
+          PeerMessage.Members _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Capacities _,
+          PeerMessage.Locations _,
+          PeerMessage.Moves _,
+          PeerMessage.History _,
+          PeerMessage.Duplicate _,
+          PeerMessage.Call _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          false;
+    };
+  }
+
+  private static boolean isAnswer(Message message) {
+    return switch (message) {
+      case Message.PreVoteResponse _,
+          Message.VoteResponse _,
+          Message.AppendResponse _,
+          Message.HeartbeatResponse _,
+          Message.SnapshotResponse _,
+          Message.Syncing _ ->
+          true;
+      case Message.PreVoteRequest _,
+          Message.VoteRequest _,
+          Message.AppendRequest _,
+          Message.Heartbeat _,
+          Message.SnapshotPiece _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _,
+          Message.TimeoutNow _,
+          Message.Paused _ ->
+          false;
+    };
   }
 
   /**

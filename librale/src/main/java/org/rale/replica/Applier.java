@@ -93,10 +93,9 @@ final class Applier {
     for (Entry entry : held) {
       if (entry.index() > store.appliedIndex()) {
         try {
-          if (entry.payload() instanceof Payload.Command command) {
-            store.apply(entry.index(), command.bytes());
-          } else {
-            store.skip(entry.index());
+          switch (entry.payload()) {
+            case Payload.Command command -> store.apply(entry.index(), command.bytes());
+            case Payload.Members _, Payload.Empty _ -> store.skip(entry.index());
           }
         } catch (MalformedException e) {
           throw notACommand(entry, e);
@@ -133,27 +132,33 @@ final class Applier {
 
   private void apply(Entry entry) {
     bytesLeft -= entry.memoryBytes();
-    if (entry.payload() instanceof Payload.Command command) {
-      try {
-        Operation operation = proposals.applying(entry);
-        Outcome outcome = context.store().begin(entry.index(), command.bytes());
-        resume();
-        leases.applied(entry, outcome);
-        proposals.applied(operation, entry, outcome);
-      } catch (MalformedException e) {
-        // Every node has this entry. One that can't apply it would differ from the others for good.
-        throw notACommand(entry, e);
-      }
-    } else {
-      context.store().skip(entry.index());
-      resume();
-      leases.applied(entry, null);
-      if (entry.payload() instanceof Payload.Members) {
+    switch (entry.payload()) {
+      case Payload.Command command -> execute(entry, command);
+      case Payload.Members _ -> {
+        skip(entry);
         gossip.tellAll();
-      } else if (!(entry.payload() instanceof Payload.Empty)) {
-        throw new IllegalStateException("unexpected " + entry.payload().getClass());
       }
+      case Payload.Empty _ -> skip(entry);
     }
+  }
+
+  private void execute(Entry entry, Payload.Command command) {
+    try {
+      Operation operation = proposals.applying(entry);
+      Outcome outcome = context.store().begin(entry.index(), command.bytes());
+      resume();
+      leases.applied(entry, outcome);
+      proposals.applied(operation, entry, outcome);
+    } catch (MalformedException e) {
+      // Every node has this entry. One that can't apply it would differ from the others for good.
+      throw notACommand(entry, e);
+    }
+  }
+
+  private void skip(Entry entry) {
+    context.store().skip(entry.index());
+    resume();
+    leases.applied(entry, null);
   }
 
   /** Continues applying the latest entry, within this turn's budget. */

@@ -57,24 +57,38 @@ final class LocalReplies {
     this.cutOff = cutOff;
   }
 
-  /** The immediate reply to a new request; null if the request has to go further. */
+  /** Returns the immediate reply to a new request, or null if the request has to go further. */
   @Nullable Response atOnce(Requester requester, Request request) {
-    if (request instanceof Request.Ping) {
-      return new Response.Pong();
-    }
-    if (request instanceof Request.Status) {
-      return reports.status();
-    }
-    if (request instanceof Request.ListNodes) {
-      return reports.list();
-    }
-    if (request instanceof Request.Stop) {
-      return Failed.of(
-          ErrorCode.FORBIDDEN, "STOP is only taken over the control socket", "use that");
-    }
-    if (request instanceof Request.Probe) {
-      return Failed.of(ErrorCode.NOT_SUPPORTED, "the library does not serve PROBE", "ask raled");
-    }
+    return switch (request) {
+      case Request.Change _,
+          Request.Get _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _ ->
+          replyAsMember(requester, request);
+      case Request.Ping _ -> new Response.Pong();
+      case Request.Status _ -> reports.status();
+      case Request.ListNodes _ -> reports.list();
+      case Request.Stop _ ->
+          Failed.of(ErrorCode.FORBIDDEN, "STOP is only taken over the control socket", "use that");
+      case Request.Probe _ ->
+          Failed.of(ErrorCode.NOT_SUPPORTED, "the library does not serve PROBE", "ask raled");
+    };
+  }
+
+  /** Like {@link #atOnce}, for the requests that only a working member of a cluster serves. */
+  private @Nullable Response replyAsMember(Requester requester, Request request) {
     if (context.isLeaving()) {
       return Failures.shuttingDown(context.nodeId());
     }

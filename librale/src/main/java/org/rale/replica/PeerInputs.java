@@ -46,61 +46,58 @@ final class PeerInputs {
     this.applier = applier;
   }
 
-  void step(ReplicaInput input) {
-    if (input instanceof ReplicaInput.FromPeer from) {
-      receive(from.sender(), from.message());
-    } else if (input instanceof ReplicaInput.LinkUp up) {
-      context.links.up(up.peer(), up.version());
-      context.succession.tell(up.peer().nodeId());
-      gossip.tell(up.peer().nodeId());
-      context.capacities.tell(up.peer().nodeId());
-      memberLocations.tell(up.peer().nodeId());
-      leases.linkUp();
-      context.ask(new Input.PeerPriority(up.peer().nodeId(), up.priority()));
-    } else if (input instanceof ReplicaInput.Reached reached) {
-      memberLocations.reached(reached.nodeId(), reached.at());
-    } else if (input instanceof ReplicaInput.LinkDown down) {
-      context.links.peer(down.nodeId()).ifPresent(gossip::forget);
-      context.links.down(down.nodeId());
-      memberLocations.forget(down.nodeId());
-      context.succession.forget(down.nodeId());
-      context.ask(new Input.Unlinked(down.nodeId()));
-      requests.linkDown(down.nodeId());
-    } else if (input instanceof ReplicaInput.LinkBroke broke) {
-      context.ask(new Input.LinkBroken(broke.nodeId()));
-      requests.forwarder.linkBroke(broke.nodeId());
-      context.succession.tell(broke.nodeId());
-      gossip.tell(broke.nodeId());
-      context.capacities.tell(broke.nodeId());
-      memberLocations.tell(broke.nodeId());
-    } else if (input instanceof ReplicaInput.PathChanged changed) {
-      context.ask(new Input.PathChanged(changed.nodeId()));
-    } else if (input instanceof ReplicaInput.ForwardDropped dropped) {
-      requests.forwarder.dropped(dropped.nodeId(), dropped.id());
-    } else if (input instanceof ReplicaInput.LinkFailed failed) {
-      context.links.failed(failed.nodeId(), failed.reason());
-    } else if (input instanceof ReplicaInput.LinkRefused refused) {
-      linkRefused(refused);
-    } else if (input instanceof ReplicaInput.Claimed claim) {
-      context.rival.claimed(claim.caller(), claim.proven());
-    } else if (input instanceof ReplicaInput.Called called) {
-      context.rival.called(called.caller(), called.call().purpose());
-    } else if (input instanceof ReplicaInput.ListensAt listens) {
-      memberLocations.listensAt(listens.host());
-    } else {
-      throw new IllegalStateException("unexpected input: " + input);
+  void step(ReplicaInput.OfPeers input) {
+    switch (input) {
+      case ReplicaInput.FromPeer(Identity sender, PeerMessage message) -> receive(sender, message);
+      case ReplicaInput.LinkUp(Identity peer, int priority, int version) -> {
+        context.links.up(peer, version);
+        tellAgain(peer.nodeId());
+        leases.linkUp();
+        context.ask(new Input.PeerPriority(peer.nodeId(), priority));
+      }
+      case ReplicaInput.Reached reached -> memberLocations.reached(reached.nodeId(), reached.at());
+      case ReplicaInput.LinkDown(int nodeId) -> {
+        context.links.peer(nodeId).ifPresent(gossip::forget);
+        context.links.down(nodeId);
+        memberLocations.forget(nodeId);
+        context.succession.forget(nodeId);
+        context.ask(new Input.Unlinked(nodeId));
+        requests.linkDown(nodeId);
+      }
+      case ReplicaInput.LinkBroke(int nodeId) -> {
+        context.ask(new Input.LinkBroken(nodeId));
+        requests.forwarder.linkBroke(nodeId);
+        tellAgain(nodeId);
+      }
+      case ReplicaInput.PathChanged(int nodeId) -> context.ask(new Input.PathChanged(nodeId));
+      case ReplicaInput.ForwardDropped(int nodeId, long id) ->
+          requests.forwarder.dropped(nodeId, id);
+      case ReplicaInput.LinkFailed(int nodeId, String reason) ->
+          context.links.failed(nodeId, reason);
+      case ReplicaInput.LinkRefused(int nodeId, Refused refusal) -> linkRefused(nodeId, refusal);
+      case ReplicaInput.Claimed(Identity caller, boolean proven) ->
+          context.rival.claimed(caller, proven);
+      case ReplicaInput.Called(Identity caller, PeerMessage.Call call) ->
+          context.rival.called(caller, call.purpose());
+      case ReplicaInput.ListensAt(String host) -> memberLocations.listensAt(host);
     }
   }
 
-  private void linkRefused(ReplicaInput.LinkRefused refused) {
-    Refused refusal = refused.refused();
+  /** Sends a node the reports that it may have missed while it had no working link. */
+  private void tellAgain(int nodeId) {
+    context.succession.tell(nodeId);
+    gossip.tell(nodeId);
+    context.capacities.tell(nodeId);
+    memberLocations.tell(nodeId);
+  }
+
+  private void linkRefused(int nodeId, Refused refusal) {
     memberLocations.refused(refusal);
-    context.rival.refused(refused.nodeId(), refusal);
+    context.rival.refused(nodeId, refusal);
     // The other node may still have a link of its own to this one: a refusal concerns only the link
     // that this node dialled.
-    if (context.links.refused(refused.nodeId(), refusal, context.now())) {
-      context.note(
-          Event.Level.WARNING, "no link to node " + refused.nodeId() + ": " + refusal.reason());
+    if (context.links.refused(nodeId, refusal, context.now())) {
+      context.note(Event.Level.WARNING, "no link to node " + nodeId + ": " + refusal.reason());
     }
   }
 
@@ -109,63 +106,50 @@ final class PeerInputs {
     if (isForeign(from) || !Admission.takes(context.membership(), sender, message)) {
       return;
     }
-    if (context.succession.isSuperseded()
-        || (isConsensus(from, message) && !context.succession.admits(sender))
-        || (context.succession.ignores(from) && needsSameHistory(message))) {
+    if (context.succession.isSuperseded() || !isHistoryAccepted(sender, message)) {
       return;
     }
-    if (message instanceof PeerMessage.Raft raft) {
-      if (!context.identity().inCluster() && !joinsClusterOf(from, raft.message())) {
-        return;
+    switch (message) {
+      case PeerMessage.Raft(Message raft) -> receive(from, raft);
+      case PeerMessage.Forward forward ->
+          requests.submit(
+              new Requester.Node(from, forward.id(), forward.after()),
+              forward.connection(),
+              forward.request(),
+              forward.timeoutMs());
+      case PeerMessage.ForwardReply reply ->
+          requests.forwarder.answered(from, reply.id(), reply.response());
+      case PeerMessage.ForwardLost(long id) -> requests.forwarder.lost(from, id);
+      case PeerMessage.Leases aboutLeases -> leases.receive(from, aboutLeases.message());
+      case PeerMessage.Members members -> gossip.hear(sender, members);
+      case PeerMessage.Capacities report -> context.capacities.hear(sender, report);
+      case PeerMessage.Locations report -> memberLocations.hear(sender, report);
+      case PeerMessage.Moves report -> {
+        context.succession.hear(sender, report);
+        repeatIfAsked(from, report);
       }
-      if (raft.message() instanceof Message.AppendRequest append && !context.heap.admits(append)) {
-        return;
+      case PeerMessage.History history -> {
+        context.succession.hear(sender, history);
+        repeatIfAsked(from, history.report());
       }
-      if (raft.message() instanceof Message.PreVoteResponse answer) {
-        cutOff.heard(from, answer);
-      }
-      context.ask(new Input.Received(from, raft.message()));
-    } else if (message instanceof PeerMessage.Forward forward) {
-      requests.submit(
-          new Requester.Node(from, forward.id(), forward.after()),
-          forward.connection(),
-          forward.request(),
-          forward.timeoutMs());
-    } else if (message instanceof PeerMessage.ForwardReply reply) {
-      requests.forwarder.answered(from, reply.id(), reply.response());
-    } else if (message instanceof PeerMessage.ForwardLost lost) {
-      requests.forwarder.lost(from, lost.id());
-    } else if (message instanceof PeerMessage.Leases aboutLeases) {
-      leases.receive(from, aboutLeases.message());
-    } else if (message instanceof PeerMessage.Members members) {
-      gossip.hear(sender, members);
-    } else if (message instanceof PeerMessage.Capacities report) {
-      context.capacities.hear(sender, report);
-    } else if (message instanceof PeerMessage.Locations report) {
-      memberLocations.hear(sender, report);
-    } else if (message instanceof PeerMessage.Moves report) {
-      context.succession.hear(sender, report);
-      repeatIfAsked(from, report);
-    } else if (message instanceof PeerMessage.History history) {
-      context.succession.hear(sender, history);
-      repeatIfAsked(from, history.report());
-    } else if (message instanceof PeerMessage.Duplicate duplicate) {
-      context.succession.hear(sender, duplicate);
-    } else if (message instanceof PeerMessage.StateDigest digest) {
-      applier.compare(from, digest);
-    } else if (!(message instanceof PeerMessage.Parting
-        || message instanceof PeerMessage.Call
-        || message instanceof PeerMessage.KeepAlive)) {
-      // The transport handles those itself.
-      throw new IllegalStateException("unexpected message: " + message);
+      case PeerMessage.Duplicate duplicate -> context.succession.hear(sender, duplicate);
+      case PeerMessage.StateDigest digest -> applier.compare(from, digest);
+      // The transport handles these itself.
+      case PeerMessage.Parting _, PeerMessage.Call _, PeerMessage.KeepAlive _ -> {}
     }
   }
 
-  private static boolean needsSameHistory(PeerMessage message) {
-    return message instanceof PeerMessage.Forward
-        || message instanceof PeerMessage.ForwardReply
-        || message instanceof PeerMessage.StateDigest
-        || message instanceof PeerMessage.Locations;
+  private void receive(int from, Message message) {
+    if (!context.identity().inCluster() && !joinsClusterOf(from, message)) {
+      return;
+    }
+    if (message instanceof Message.AppendRequest append && !context.heap.admits(append)) {
+      return;
+    }
+    if (message instanceof Message.PreVoteResponse answer) {
+      cutOff.heard(from, answer);
+    }
+    context.ask(new Input.Received(from, message));
   }
 
   /** A node that wants a reply has ignored what this one told it so far. */
@@ -177,13 +161,32 @@ final class PeerInputs {
   }
 
   /**
-   * Whether the message speaks for the sender's disk. A forwarded request does not. Nor does the
-   * membership with which a node introduces itself: it needs that to get a link at all.
+   * Returns whether what is known of the sender's history allows this kind of message.
+   *
+   * <p>A message that speaks for the sender's disk needs that disk to be admitted. A forwarded
+   * request does not speak for it. Nor does the membership with which a node introduces itself,
+   * because the node needs that to get a link at all.
    */
-  private boolean isConsensus(int from, PeerMessage message) {
-    return message instanceof PeerMessage.Raft
-        || message instanceof PeerMessage.Leases
-        || (message instanceof PeerMessage.Members && context.links.isUp(from));
+  private boolean isHistoryAccepted(Identity sender, PeerMessage message) {
+    int from = sender.nodeId();
+    return switch (message) {
+      case PeerMessage.Raft _, PeerMessage.Leases _ -> context.succession.admits(sender);
+      case PeerMessage.Members _ -> !context.links.isUp(from) || context.succession.admits(sender);
+      case PeerMessage.Forward _,
+          PeerMessage.ForwardReply _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Locations _ ->
+          !context.succession.ignores(from);
+      case PeerMessage.ForwardLost _,
+          PeerMessage.Capacities _,
+          PeerMessage.Moves _,
+          PeerMessage.History _,
+          PeerMessage.Duplicate _,
+          PeerMessage.Call _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          true;
+    };
   }
 
   /**

@@ -5,6 +5,7 @@ import org.rale.clusterdb.DiskTask;
 import org.rale.raft.Effect;
 import org.rale.raft.Input;
 import org.rale.raft.Message;
+import org.rale.raft.Refusal;
 import org.rale.replica.membership.GracefulShutdown;
 import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.membership.MembershipGossip;
@@ -44,45 +45,54 @@ final class RaftEffects {
   }
 
   void carryOut(Effect effect) {
-    if (effect instanceof Effect.Send send) {
-      post(send);
-    } else if (effect instanceof Effect.Persist persist) {
-      persist(persist);
-    } else if (effect instanceof Effect.Apply apply) {
-      applier.apply(apply.entries());
-    } else if (effect instanceof Effect.Accepted accepted) {
-      if (accepted.token() < NodeContext.LEAVE_TOKEN) {
-        coordinator.accepted(accepted.token(), accepted.index());
-      } else {
-        requests.proposals.accepted(accepted.token(), accepted.index(), accepted.term());
+    switch (effect) {
+      case Effect.Send send -> post(send);
+      case Effect.Persist persist -> persist(persist);
+      case Effect.Apply apply -> applier.apply(apply.entries());
+      case Effect.Accepted(long token, long index, long term) -> {
+        if (token < NodeContext.LEAVE_TOKEN) {
+          coordinator.accepted(token, index);
+        } else {
+          requests.proposals.accepted(token, index, term);
+        }
       }
-    } else if (effect instanceof Effect.Refused refused) {
-      if (refused.token() == Disputes.READ_TOKEN) {
-        context.disputes.readRefused();
-      } else if (refused.token() == FreshnessProbe.TOKEN) {
-        requests.probe.refused();
-      } else if (refused.token() == NodeContext.LEAVE_TOKEN) {
-        shutdown.refused(refused.refusal());
-      } else if (refused.token() < NodeContext.LEAVE_TOKEN) {
-        coordinator.refused(refused.token(), refused.refusal());
-      } else {
-        requests.refused(refused.token(), refused.refusal());
+      case Effect.ReadReady ready -> readReady(ready);
+      case Effect.Refused(long token, Refusal refusal) -> refused(token, refusal);
+      case Effect.Note note -> context.out.note(note.event());
+      case Effect.MembershipChanged _ -> {
+        context.viewChanged();
+        gossip.tellAll();
       }
-    } else if (effect instanceof Effect.ReadReady ready) {
-      if (ready.token() == Disputes.READ_TOKEN) {
-        context.disputes.readConfirmed(ready.index());
-      } else if (ready.token() == FreshnessProbe.TOKEN) {
-        requests.probe.confirmed(ready.index());
-      } else {
-        requests.reads.confirmed(ready);
-      }
-    } else if (effect instanceof Effect.Note note) {
-      context.out.note(note.event());
-    } else if (effect instanceof Effect.MembershipChanged) {
-      context.viewChanged();
-      gossip.tellAll();
+      case Effect.SendSnapshot(int to) -> snapshots.send(to);
+      case Effect.StopSnapshot(int to) -> snapshots.stop(to);
+      case Effect.PieceAnswer(int from, Message.SnapshotResponse answer) ->
+          snapshots.answered(from, answer);
+      case Effect.Piece piece -> snapshots.receive(piece);
+      case Effect.Install install -> snapshots.install(install);
+    }
+  }
+
+  private void readReady(Effect.ReadReady ready) {
+    if (ready.token() == Disputes.READ_TOKEN) {
+      context.disputes.readConfirmed(ready.index());
+    } else if (ready.token() == FreshnessProbe.TOKEN) {
+      requests.probe.confirmed(ready.index());
     } else {
-      snapshots.carryOut(effect);
+      requests.reads.confirmed(ready);
+    }
+  }
+
+  private void refused(long token, Refusal refusal) {
+    if (token == Disputes.READ_TOKEN) {
+      context.disputes.readRefused();
+    } else if (token == FreshnessProbe.TOKEN) {
+      requests.probe.refused();
+    } else if (token == NodeContext.LEAVE_TOKEN) {
+      shutdown.refused(refusal);
+    } else if (token < NodeContext.LEAVE_TOKEN) {
+      coordinator.refused(token, refusal);
+    } else {
+      requests.refused(token, refusal);
     }
   }
 

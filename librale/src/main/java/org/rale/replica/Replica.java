@@ -125,36 +125,34 @@ public final class Replica {
   }
 
   public void step(ReplicaInput input) {
-    if (input instanceof ReplicaInput.Submit submit) {
-      requests.submit(
-          new Requester.Client(submit.token()),
-          submit.connection(),
-          submit.request(),
-          submit.timeoutMs());
-    } else if (input instanceof ReplicaInput.DiskDone done) {
-      diskDone(done.sequence());
-    } else if (input instanceof ReplicaInput.DiskFull full) {
-      diskFull(full.lack(), full.why());
-    } else if (input instanceof ReplicaInput.NoRoom noRoom) {
-      context.disk.drop(noRoom.sequence());
-      snapshots.givenUp(noRoom.lack(), noRoom.why());
-    } else if (input instanceof ReplicaInput.Tick) {
-      tick();
-    } else if (input instanceof ReplicaInput.Woke woke) {
-      context.slept(woke.missedTicks());
-      if (context.raft().leadsAlone()) {
-        // No other node could answer instead, and this one is about to.
-        operations.extend(woke.missedTicks());
+    switch (input) {
+      case ReplicaInput.Submit(long token, long connection, Request request, int timeoutMs) ->
+          requests.submit(new Requester.Client(token), connection, request, timeoutMs);
+      case ReplicaInput.OfPeers ofPeers -> peers.step(ofPeers);
+      case ReplicaInput.DiskDone(long sequence) -> diskDone(sequence);
+      case ReplicaInput.DiskFull(Lack lack, String why) -> diskFull(lack, why);
+      case ReplicaInput.NoRoom(long sequence, Lack lack, String why) -> {
+        context.disk.drop(sequence);
+        snapshots.givenUp(lack, why);
       }
-      requests.timePassed();
-      leases.woke(woke.missedTicks());
-      context.ask(new Input.Woke(woke.missedTicks()));
-    } else if (input instanceof ReplicaInput.Leave) {
-      requests.leave();
-      shutdown.begin();
-    } else {
-      peers.step(input);
+      case ReplicaInput.Tick _ -> tick();
+      case ReplicaInput.Woke(int missedTicks) -> woke(missedTicks);
+      case ReplicaInput.Leave _ -> {
+        requests.leave();
+        shutdown.begin();
+      }
     }
+  }
+
+  private void woke(int missedTicks) {
+    context.slept(missedTicks);
+    if (context.raft().leadsAlone()) {
+      // No other node could answer instead, and this one is about to.
+      operations.extend(missedTicks);
+    }
+    requests.timePassed();
+    leases.woke(missedTicks);
+    context.ask(new Input.Woke(missedTicks));
   }
 
   /** Ends a turn: carries out everything that the steps since the last call made necessary. */

@@ -11,6 +11,9 @@ import org.rale.wire.PeerMessage;
 /** An event that a node has to handle. */
 public sealed interface ReplicaInput {
 
+  /** An event that the transport reports: a message from another node, or news of a link. */
+  sealed interface OfPeers extends ReplicaInput {}
+
   /** One tick of the clock has passed. */
   record Tick() implements ReplicaInput {}
 
@@ -26,14 +29,14 @@ public sealed interface ReplicaInput {
    *
    * @param sender as named by the handshake of the link, or by the datagram itself
    */
-  record FromPeer(Identity sender, PeerMessage message) implements ReplicaInput {}
+  record FromPeer(Identity sender, PeerMessage message) implements OfPeers {}
 
   /**
    * A link to or from the node passed its handshake.
    *
    * @param version the protocol version that both sides use
    */
-  record LinkUp(Identity peer, int priority, int version) implements ReplicaInput {
+  record LinkUp(Identity peer, int priority, int version) implements OfPeers {
     /** Reports a link with a node of this release. */
     public LinkUp(Identity peer, int priority) {
       this(peer, priority, HandshakeCodec.VERSION);
@@ -41,45 +44,45 @@ public sealed interface ReplicaInput {
   }
 
   /** A link that this node has dialled at this address is open. */
-  record Reached(int nodeId, Location at) implements ReplicaInput {}
+  record Reached(int nodeId, Location at) implements OfPeers {}
 
   /** The last link to the node is gone. The last messages may be lost. */
-  record LinkDown(int nodeId) implements ReplicaInput {}
+  record LinkDown(int nodeId) implements OfPeers {}
 
   /**
    * A link to the node broke, but another one remains open. The last messages in both directions
    * may be lost.
    */
-  record LinkBroke(int nodeId) implements ReplicaInput {}
+  record LinkBroke(int nodeId) implements OfPeers {}
 
   /** Datagrams between this node and the other one started or stopped getting through. */
-  record PathChanged(int nodeId) implements ReplicaInput {}
+  record PathChanged(int nodeId) implements OfPeers {}
 
   /**
    * A forwarded request was not sent, because the link to the node was full.
    *
    * @param id that of its {@link PeerMessage.Forward}
    */
-  record ForwardDropped(int nodeId, long id) implements ReplicaInput {}
+  record ForwardDropped(int nodeId, long id) implements OfPeers {}
 
   /** A link to the node could not be made. */
-  record LinkFailed(int nodeId, String reason) implements ReplicaInput {}
+  record LinkFailed(int nodeId, String reason) implements OfPeers {}
 
   /** The dialled node answered, but refused the link. */
-  record LinkRefused(int nodeId, Handshake.Refused refused) implements ReplicaInput {}
+  record LinkRefused(int nodeId, Handshake.Refused refused) implements OfPeers {}
 
   /**
    * A node of another cluster has called this one as if it were a member there.
    *
    * @param proven whether the caller is authenticated, and its membership names this node's id
    */
-  record Claimed(Identity caller, boolean proven) implements ReplicaInput {}
+  record Claimed(Identity caller, boolean proven) implements OfPeers {}
 
   /** See {@link org.rale.PeerEvents#called}. */
-  record Called(Identity caller, PeerMessage.Call call) implements ReplicaInput {}
+  record Called(Identity caller, PeerMessage.Call call) implements OfPeers {}
 
   /** See {@link org.rale.PeerEvents#listensAt}. */
-  record ListensAt(String host) implements ReplicaInput {}
+  record ListensAt(String host) implements OfPeers {}
 
   /**
    * A client sent a request.

@@ -227,17 +227,39 @@ public final class RequestRouter {
   }
 
   private void lead(Operation operation) {
-    if (needsLessor(operation.request())) {
-      if (!(operation.request() instanceof Request.LeaseKeepAlive keepAlive
-          && lessor.renew(operation, keepAlive.lease()))) {
-        reads.ask(operation);
+    switch (operation.request()) {
+      case Request.Change change -> {
+        if (bootstrap.isUnderWay()) {
+          operations.park(operation, false);
+        } else {
+          proposals.propose(operation, change);
+        }
       }
-    } else if (!(operation.request() instanceof Request.Change change)) {
-      coordinator.take(operation);
-    } else if (bootstrap.isUnderWay()) {
-      operations.park(operation, false);
-    } else {
-      proposals.propose(operation, change);
+      case Request.LeaseKeepAlive(long lease) -> {
+        if (!lessor.renew(operation, lease)) {
+          reads.ask(operation);
+        }
+      }
+      case Request.LeaseTime _ -> reads.ask(operation);
+      case Request.Add add -> coordinator.take(operation, add);
+      case Request.Remove remove -> coordinator.take(operation, remove);
+      case Request.Transfer transfer -> coordinator.take(operation, transfer);
+      case Request.Get _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Move _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.Probe _,
+          Request.Stop _ ->
+          throw new IllegalStateException("any node serves " + operation.request());
     }
   }
 

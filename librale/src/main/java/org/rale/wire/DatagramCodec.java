@@ -31,13 +31,25 @@ public final class DatagramCodec {
    * arrives late. All other messages need a link.
    */
   public static boolean carries(Message message) {
-    return message instanceof Message.Heartbeat
-        || message instanceof Message.HeartbeatResponse
-        || message instanceof Message.PreVoteRequest
-        || message instanceof Message.PreVoteResponse
-        || message instanceof Message.VoteRequest
-        || message instanceof Message.VoteResponse
-        || message instanceof Message.TimeoutNow;
+    return switch (message) {
+      case Message.Heartbeat _,
+          Message.HeartbeatResponse _,
+          Message.PreVoteRequest _,
+          Message.PreVoteResponse _,
+          Message.VoteRequest _,
+          Message.VoteResponse _,
+          Message.TimeoutNow _ ->
+          true;
+      case Message.AppendRequest _,
+          Message.AppendResponse _,
+          Message.SnapshotPiece _,
+          Message.SnapshotResponse _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _,
+          Message.Syncing _,
+          Message.Paused _ ->
+          false;
+    };
   }
 
   /** Appends the encoded datagram to the writer. */

@@ -56,33 +56,25 @@ public final class EntryCodec {
 
   public static void writeEntry(ByteWriter out, Entry entry) {
     out.u8(VERSION).i64(entry.index()).i64(entry.term());
-    Payload payload = entry.payload();
-    if (payload instanceof Payload.Command command) {
-      if (command.bytes().length() > MAX_COMMAND_BYTES) {
-        throw new IllegalArgumentException("a command of " + command.bytes().length() + " bytes");
+    switch (entry.payload()) {
+      case Payload.Command(Bytes command) -> {
+        if (command.length() > MAX_COMMAND_BYTES) {
+          throw new IllegalArgumentException("a command of " + command.length() + " bytes");
+        }
+        out.u8(COMMAND).bytes(command);
       }
-      out.u8(COMMAND).bytes(command.bytes());
-    } else if (payload instanceof Payload.Members members) {
-      out.u8(MEMBERS);
-      writeMembership(out, members.membership());
-    } else if (payload instanceof Payload.Empty) {
-      out.u8(EMPTY);
-    } else {
-      throw new IllegalStateException("unexpected " + payload.getClass());
+      case Payload.Members(Membership membership) -> writeMembership(out.u8(MEMBERS), membership);
+      case Payload.Empty _ -> out.u8(EMPTY);
     }
   }
 
   /** Returns the maximum length of the encoded entry. */
   public static long boundOf(Entry entry) {
-    if (entry.payload() instanceof Payload.Command command) {
-      return HEAD_BYTES + 4L + command.bytes().length();
-    } else if (entry.payload() instanceof Payload.Members members) {
-      return boundOfMembers(members.membership().size());
-    }
-    if (entry.payload() instanceof Payload.Empty) {
-      return HEAD_BYTES;
-    }
-    throw new IllegalStateException("unexpected " + entry.payload().getClass());
+    return switch (entry.payload()) {
+      case Payload.Command(Bytes command) -> HEAD_BYTES + 4L + command.length();
+      case Payload.Members(Membership membership) -> boundOfMembers(membership.size());
+      case Payload.Empty _ -> HEAD_BYTES;
+    };
   }
 
   /** Returns the same number as {@link #boundOf(Entry)}, for an entry that is already encoded. */

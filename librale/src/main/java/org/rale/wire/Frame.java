@@ -22,13 +22,11 @@ final class Frame {
   private Frame() {}
 
   /**
-   * Begins a frame. Everything written before {@link #end} is its payload. Returns the start
-   * position, which {@code end} needs.
+   * Begins a frame at the writer's end, and returns the writer. Everything written before {@link
+   * #end} is the frame's payload.
    */
-  static int begin(ByteWriter out, int kind) {
-    int start = out.size();
-    out.i32(0).u8(kind);
-    return start;
+  static ByteWriter begin(ByteWriter out, int kind) {
+    return out.i32(0).u8(kind);
   }
 
   /** Ends the frame that began at {@code start}. */

@@ -66,25 +66,22 @@ public final class HandshakeCodec {
 
   public static void encode(Handshake handshake, ByteWriter out) {
     out.raw(MAGIC).u8(VERSION).u8(OLDEST_VERSION);
-    if (handshake instanceof Hello hello) {
-      int start = Frame.begin(out, HELLO);
-      IdentityCodec.write(out, hello.sender());
-      out.i64(hello.process()).i32(hello.target()).u8(hello.priority());
-      Frame.end(out, start, MAX_PAYLOAD_BYTES);
-    } else if (handshake instanceof Welcome welcome) {
-      int start = Frame.begin(out, WELCOME);
-      IdentityCodec.write(out, welcome.sender());
-      out.i64(welcome.process()).u8(welcome.priority());
-      Frame.end(out, start, MAX_PAYLOAD_BYTES);
-    } else if (handshake instanceof Refused refused) {
-      int start = Frame.begin(out, REFUSED);
-      IdentityCodec.write(out, refused.sender());
-      out.u8(code(refused.refusal()));
-      WireText.write(out, refused.reason());
-      Frame.end(out, start, MAX_PAYLOAD_BYTES);
-    } else {
-      throw new IllegalStateException("unexpected " + handshake.getClass());
+    int start = out.size();
+    switch (handshake) {
+      case Hello(Identity sender, long process, int target, int priority, _) -> {
+        IdentityCodec.write(Frame.begin(out, HELLO), sender);
+        out.i64(process).i32(target).u8(priority);
+      }
+      case Welcome(Identity sender, long process, int priority, _) -> {
+        IdentityCodec.write(Frame.begin(out, WELCOME), sender);
+        out.i64(process).u8(priority);
+      }
+      case Refused(Identity sender, Refusal refusal, String reason) -> {
+        IdentityCodec.write(Frame.begin(out, REFUSED), sender);
+        WireText.write(out.u8(code(refusal)), reason);
+      }
     }
+    Frame.end(out, start, MAX_PAYLOAD_BYTES);
   }
 
   /**

@@ -29,31 +29,28 @@ final class LeaseCodec {
 
   /** Returns the length of the message's list, in bytes. */
   static long listBytes(LeaseMessage message) {
-    if (message instanceof Renewed renewed) {
-      return (long) Long.BYTES * renewed.leases().size();
-    }
-    if (message instanceof Summary summary) {
-      return (long) RENEWAL_BYTES * summary.renewals().size();
-    }
-    return message instanceof Report report ? (long) RENEWAL_BYTES * report.renewals().size() : 0;
+    return switch (message) {
+      case Renewed renewed -> (long) Long.BYTES * renewed.leases().size();
+      case Summary summary -> (long) RENEWAL_BYTES * summary.renewals().size();
+      case Report report -> (long) RENEWAL_BYTES * report.renewals().size();
+      case Noted _, Query _ -> 0;
+    };
   }
 
   static void write(ByteWriter out, LeaseMessage message) {
-    if (message instanceof Renewed renewed) {
-      out.u8(RENEWED).i64(renewed.term()).i64(renewed.number()).i32(renewed.leases().size());
-      renewed.leases().forEach(out::i64);
-    } else if (message instanceof Noted noted) {
-      out.u8(NOTED).i64(noted.term()).i64(noted.number());
-    } else if (message instanceof Summary summary) {
-      out.u8(SUMMARY).i64(summary.term()).i64(summary.number()).i64(summary.index());
-      write(out, summary.renewals());
-    } else if (message instanceof Report report) {
-      out.u8(REPORT).i64(report.term()).i64(report.completeBefore()).i64(report.summaryIndex());
-      write(out.i64(report.forgottenTerm()), report.renewals());
-    } else if (message instanceof Query) {
-      out.u8(QUERY).i64(message.term());
-    } else {
-      throw new IllegalStateException("unexpected " + message.getClass());
+    switch (message) {
+      case Renewed(long term, long number, List<Long> leases) -> {
+        out.u8(RENEWED).i64(term).i64(number).i32(leases.size());
+        leases.forEach(out::i64);
+      }
+      case Noted(long term, long number) -> out.u8(NOTED).i64(term).i64(number);
+      case Summary(long term, long number, long index, List<Renewal> renewals) ->
+          write(out.u8(SUMMARY).i64(term).i64(number).i64(index), renewals);
+      case Report report -> {
+        out.u8(REPORT).i64(report.term()).i64(report.completeBefore()).i64(report.summaryIndex());
+        write(out.i64(report.forgottenTerm()), report.renewals());
+      }
+      case Query(long term) -> out.u8(QUERY).i64(term);
     }
   }
 

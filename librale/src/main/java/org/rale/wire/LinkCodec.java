@@ -64,100 +64,49 @@ public final class LinkCodec {
 
   /** Appends the encoded message to the writer. */
   public static void encode(PeerMessage message, ByteWriter out) {
-    int start = Frame.begin(out, kind(message));
-    if (message instanceof Raft raft) {
-      MessageCodec.write(out, raft.message());
-    } else if (message instanceof Forward forward) {
-      out.i64(forward.id()).i64(forward.connection()).i64(forward.after());
-      RequestCodec.write(out.i32(forward.timeoutMs()), forward.request());
-    } else if (message instanceof ForwardReply reply) {
-      ResponseCodec.write(out.i64(reply.id()), reply.response());
-    } else if (message instanceof ForwardLost lost) {
-      out.i64(lost.id());
-    } else if (message instanceof Leases leases) {
-      LeaseCodec.write(out, leases.message());
-    } else if (message instanceof StateDigest digest) {
-      out.i64(digest.index()).i64(digest.hash());
-    } else if (message instanceof KeepAlive keepAlive) {
-      out.bool(keepAlive.answer());
-    } else if (message instanceof Members members) {
-      out.i64(members.index()).i64(members.term());
-      EntryCodec.writeMembership(out, members.membership());
-    } else if (message instanceof Capacities capacities) {
-      out.i32(capacities.nodes().size());
-      for (Capacity node : capacities.nodes()) {
-        out.i32(node.nodeId()).i64(node.incarnation());
-        out.i64(node.heapBytes()).i64(node.tableBytes()).i64(node.logBytes());
+    int start = out.size();
+    switch (message) {
+      case Raft raft -> MessageCodec.write(Frame.begin(out, RAFT), raft.message());
+      case Forward forward -> {
+        Frame.begin(out, FORWARD).i64(forward.id()).i64(forward.connection()).i64(forward.after());
+        RequestCodec.write(out.i32(forward.timeoutMs()), forward.request());
       }
-    } else if (message instanceof Locations locations) {
-      LocationsCodec.write(out, locations);
-    } else if (message instanceof Moves moves) {
-      writeMoves(out, moves);
-    } else if (message instanceof History history) {
-      writeMoves(out.i32(PATHS.indexOf(history.path())), history.report());
-      LocationsCodec.write(out, Objects.requireNonNull(history.runsAt()));
-      history.log().write(out);
-      CompletedMove.writeAll(out, history.denied());
-      out.bool(history.hasLeader()).bool(history.stopped());
-    } else if (message instanceof Duplicate duplicate) {
-      LocationsCodec.write(out.i64(duplicate.incarnation()), duplicate.original());
-    } else if (message instanceof Call call) {
-      out.bool(call.purpose() == Call.Purpose.MEMBER_OF_WORKING_CLUSTER);
-    } else if (message instanceof Parting parting) {
-      WireText.write(out.u8(HandshakeCodec.code(parting.refusal())), parting.reason());
-    } else {
-      throw new IllegalStateException("unexpected " + message.getClass());
+      case ForwardReply reply ->
+          ResponseCodec.write(Frame.begin(out, FORWARD_REPLY).i64(reply.id()), reply.response());
+      case ForwardLost(long id) -> Frame.begin(out, FORWARD_LOST).i64(id);
+      case Leases leases -> LeaseCodec.write(Frame.begin(out, LEASES), leases.message());
+      case StateDigest(long index, long hash) ->
+          Frame.begin(out, STATE_DIGEST).i64(index).i64(hash);
+      case KeepAlive(boolean answer) -> Frame.begin(out, KEEP_ALIVE).bool(answer);
+      case Members members -> {
+        Frame.begin(out, MEMBERS).i64(members.index()).i64(members.term());
+        EntryCodec.writeMembership(out, members.membership());
+      }
+      case Capacities(List<Capacity> nodes) -> {
+        Frame.begin(out, CAPACITIES).i32(nodes.size());
+        for (Capacity node : nodes) {
+          out.i32(node.nodeId()).i64(node.incarnation());
+          out.i64(node.heapBytes()).i64(node.tableBytes()).i64(node.logBytes());
+        }
+      }
+      case Locations locations -> LocationsCodec.write(Frame.begin(out, LOCATIONS), locations);
+      case Moves moves -> writeMoves(Frame.begin(out, MOVES), moves);
+      case History history -> {
+        writeMoves(Frame.begin(out, HISTORY).i32(PATHS.indexOf(history.path())), history.report());
+        LocationsCodec.write(out, Objects.requireNonNull(history.runsAt()));
+        history.log().write(out);
+        CompletedMove.writeAll(out, history.denied());
+        out.bool(history.hasLeader()).bool(history.stopped());
+      }
+      case Duplicate duplicate ->
+          LocationsCodec.write(
+              Frame.begin(out, DUPLICATE).i64(duplicate.incarnation()), duplicate.original());
+      case Call(Call.Purpose purpose) ->
+          Frame.begin(out, CALL).bool(purpose == Call.Purpose.MEMBER_OF_WORKING_CLUSTER);
+      case Parting(Handshake.Refusal refusal, String reason) ->
+          WireText.write(Frame.begin(out, PARTING).u8(HandshakeCodec.code(refusal)), reason);
     }
     Frame.end(out, start, MAX_PAYLOAD_BYTES);
-  }
-
-  private static int kind(PeerMessage message) {
-    if (message instanceof Raft) {
-      return RAFT;
-    }
-    if (message instanceof Forward) {
-      return FORWARD;
-    }
-    if (message instanceof ForwardReply) {
-      return FORWARD_REPLY;
-    }
-    if (message instanceof ForwardLost) {
-      return FORWARD_LOST;
-    }
-    if (message instanceof Leases) {
-      return LEASES;
-    }
-    if (message instanceof Parting) {
-      return PARTING;
-    }
-    if (message instanceof Members) {
-      return MEMBERS;
-    }
-    if (message instanceof Capacities) {
-      return CAPACITIES;
-    }
-    if (message instanceof Locations) {
-      return LOCATIONS;
-    }
-    if (message instanceof Moves) {
-      return MOVES;
-    }
-    if (message instanceof History) {
-      return HISTORY;
-    }
-    if (message instanceof Duplicate) {
-      return DUPLICATE;
-    }
-    if (message instanceof Call) {
-      return CALL;
-    }
-    if (message instanceof StateDigest) {
-      return STATE_DIGEST;
-    }
-    if (message instanceof KeepAlive) {
-      return KEEP_ALIVE;
-    }
-    throw new IllegalStateException("unexpected " + message.getClass());
   }
 
   /**

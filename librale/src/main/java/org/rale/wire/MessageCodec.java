@@ -62,65 +62,46 @@ final class MessageCodec {
   private MessageCodec() {}
 
   static void write(ByteWriter out, Message message) {
-    if (message instanceof AppendRequest append) {
-      writeAppend(begin(out, APPEND_REQUEST, append), append);
-    } else if (message instanceof AppendResponse answer) {
-      begin(out, APPEND_RESPONSE, answer)
-          .i64(answer.sequence())
-          .bool(answer.accepted())
-          .i64(answer.index())
-          .i64(answer.hintIndex())
-          .i64(answer.hintTerm())
-          .i64(answer.lastIndex());
-    } else if (message instanceof SnapshotPiece piece) {
-      begin(out, SNAPSHOT_PIECE, piece);
-      EntryCodec.writeSnapshotMeta(out, piece.meta());
-      out.i32(piece.piece()).bool(piece.last()).i64(piece.hash()).bytes(piece.data());
-    } else if (message instanceof SnapshotResponse answer) {
-      begin(out, SNAPSHOT_RESPONSE, answer)
-          .i64(answer.index())
-          .i32(answer.nextPiece())
-          .bool(answer.installed());
-    } else if (message instanceof ReadIndexRequest request) {
-      begin(out, READ_INDEX_REQUEST, request).i64(request.id());
-    } else if (message instanceof ReadIndexResponse answer) {
-      begin(out, READ_INDEX_RESPONSE, answer).i64(answer.id()).i64(answer.index());
-    } else if (message instanceof Syncing) {
-      begin(out, SYNCING, message);
-    } else if (message instanceof Paused paused) {
-      begin(out, PAUSED, paused).i32(paused.ms());
-    } else {
-      writeElection(out, message);
-    }
-  }
-
-  /** Encodes the short messages, which can be sent as datagrams. */
-  private static void writeElection(ByteWriter out, Message message) {
-    if (message instanceof Heartbeat beat) {
-      begin(out, HEARTBEAT, beat).i64(beat.commit()).i64(beat.round()).i64(beat.number());
-    } else if (message instanceof HeartbeatResponse answer) {
-      begin(out, HEARTBEAT_RESPONSE, answer).i64(answer.round()).i32(answer.loss());
-    } else if (message instanceof PreVoteRequest request) {
-      begin(out, PRE_VOTE_REQUEST, request)
-          .i64(request.campaignTerm())
-          .i64(request.lastIndex())
-          .i64(request.lastTerm());
-    } else if (message instanceof PreVoteResponse answer) {
-      begin(out, PRE_VOTE_RESPONSE, answer).i64(answer.campaignTerm());
-      DENIALS.write(out, answer.denial());
-    } else if (message instanceof VoteRequest request) {
-      begin(out, VOTE_REQUEST, request)
-          .i64(request.lastIndex())
-          .i64(request.lastTerm())
-          .bool(request.transfer())
-          .i64(request.incarnation());
-    } else if (message instanceof VoteResponse answer) {
-      DENIALS.write(begin(out, VOTE_RESPONSE, answer), answer.denial());
-      out.i64(answer.incarnation());
-    } else if (message instanceof TimeoutNow) {
-      begin(out, TIMEOUT_NOW, message);
-    } else {
-      throw new IllegalArgumentException("no encoding for " + message);
+    switch (message) {
+      case AppendRequest append -> writeAppend(begin(out, APPEND_REQUEST, append), append);
+      case AppendResponse answer ->
+          begin(out, APPEND_RESPONSE, answer)
+              .i64(answer.sequence())
+              .bool(answer.accepted())
+              .i64(answer.index())
+              .i64(answer.hintIndex())
+              .i64(answer.hintTerm())
+              .i64(answer.lastIndex());
+      case Heartbeat(_, long commit, long round, long number) ->
+          begin(out, HEARTBEAT, message).i64(commit).i64(round).i64(number);
+      case HeartbeatResponse(_, long round, int loss) ->
+          begin(out, HEARTBEAT_RESPONSE, message).i64(round).i32(loss);
+      case ReadIndexRequest(_, long id) -> begin(out, READ_INDEX_REQUEST, message).i64(id);
+      case ReadIndexResponse(_, long id, long index) ->
+          begin(out, READ_INDEX_RESPONSE, message).i64(id).i64(index);
+      case SnapshotPiece piece -> {
+        EntryCodec.writeSnapshotMeta(begin(out, SNAPSHOT_PIECE, piece), piece.meta());
+        out.i32(piece.piece()).bool(piece.last()).i64(piece.hash()).bytes(piece.data());
+      }
+      case SnapshotResponse(_, long index, int nextPiece, boolean installed) ->
+          begin(out, SNAPSHOT_RESPONSE, message).i64(index).i32(nextPiece).bool(installed);
+      case Syncing _ -> begin(out, SYNCING, message);
+      case Paused(_, int ms) -> begin(out, PAUSED, message).i32(ms);
+      case PreVoteRequest(_, long campaignTerm, long lastIndex, long lastTerm) ->
+          begin(out, PRE_VOTE_REQUEST, message).i64(campaignTerm).i64(lastIndex).i64(lastTerm);
+      case PreVoteResponse(_, long campaignTerm, Denial denial) ->
+          DENIALS.write(begin(out, PRE_VOTE_RESPONSE, message).i64(campaignTerm), denial);
+      case VoteRequest request ->
+          begin(out, VOTE_REQUEST, request)
+              .i64(request.lastIndex())
+              .i64(request.lastTerm())
+              .bool(request.transfer())
+              .i64(request.incarnation());
+      case VoteResponse(_, Denial denial, long incarnation) -> {
+        DENIALS.write(begin(out, VOTE_RESPONSE, message), denial);
+        out.i64(incarnation);
+      }
+      case TimeoutNow _ -> begin(out, TIMEOUT_NOW, message);
     }
   }
 

@@ -28,87 +28,101 @@ public final class MessageSize {
   private MessageSize() {}
 
   public static long of(PeerMessage message) {
-    if (message instanceof PeerMessage.Raft raft) {
-      return FIXED + of(raft.message());
-    }
-    if (message instanceof PeerMessage.Forward forward) {
-      return FIXED + forward.request().bytes();
-    }
-    if (message instanceof PeerMessage.ForwardReply reply) {
-      return FIXED + of(reply.response());
-    }
-    if (message instanceof PeerMessage.Leases leases) {
-      return FIXED + LeaseCodec.listBytes(leases.message());
-    }
-    if (message instanceof PeerMessage.Capacities capacities) {
-      return FIXED + (long) PER_CAPACITY * capacities.nodes().size();
-    }
-    if (message instanceof PeerMessage.Locations locations) {
-      return FIXED + PER_NODE * (1L + locations.asked().size() + locations.reached().size());
-    }
-    if (message instanceof PeerMessage.Moves moves) {
-      return FIXED + (long) PER_NODE * moves.moves().size();
-    }
-    if (message instanceof PeerMessage.History history) {
-      return FIXED
-          + PER_NODE * (1L + history.moves().size() + history.denied().size())
-          + 2L * Long.BYTES * history.log().terms().size();
-    }
-    if (message instanceof PeerMessage.Duplicate) {
-      return FIXED + PER_NODE;
-    }
-    if (message instanceof PeerMessage.Members members) {
-      return FIXED + (long) PER_NODE * members.membership().size();
-    }
-    return FIXED;
+    return FIXED + variablePart(message);
+  }
+
+  private static long variablePart(PeerMessage message) {
+    return switch (message) {
+      case PeerMessage.Raft raft -> of(raft.message());
+      case PeerMessage.Forward forward -> forward.request().bytes();
+      case PeerMessage.ForwardReply reply -> of(reply.response());
+      case PeerMessage.Leases leases -> LeaseCodec.listBytes(leases.message());
+      case PeerMessage.Capacities capacities -> (long) PER_CAPACITY * capacities.nodes().size();
+      case PeerMessage.Locations locations ->
+          PER_NODE * (1L + locations.asked().size() + locations.reached().size());
+      case PeerMessage.Moves moves -> (long) PER_NODE * moves.moves().size();
+      case PeerMessage.History history ->
+          PER_NODE * (1L + history.moves().size() + history.denied().size())
+              + 2L * Long.BYTES * history.log().terms().size();
+      case PeerMessage.Duplicate _ -> PER_NODE;
+      case PeerMessage.Members members -> (long) PER_NODE * members.membership().size();
+      case PeerMessage.ForwardLost _,
+          PeerMessage.StateDigest _,
+          PeerMessage.Call _,
+          PeerMessage.Parting _,
+          PeerMessage.KeepAlive _ ->
+          0;
+    };
   }
 
   private static long of(Message message) {
-    if (message instanceof Message.AppendRequest append) {
-      long size = 0;
-      for (Entry entry : append.entries()) {
-        size += PER_ENTRY + of(entry.payload());
+    return switch (message) {
+      case Message.AppendRequest append -> {
+        long size = 0;
+        for (Entry entry : append.entries()) {
+          size += PER_ENTRY + of(entry.payload());
+        }
+        yield size;
       }
-      return size;
-    }
-    if (message instanceof Message.SnapshotPiece piece) {
-      return piece.data().length() + (long) PER_NODE * piece.meta().membership().size();
-    }
-    return 0;
+      case Message.SnapshotPiece piece ->
+          piece.data().length() + (long) PER_NODE * piece.meta().membership().size();
+      case Message.AppendResponse _,
+          Message.Heartbeat _,
+          Message.HeartbeatResponse _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _,
+          Message.SnapshotResponse _,
+          Message.PreVoteRequest _,
+          Message.PreVoteResponse _,
+          Message.VoteRequest _,
+          Message.VoteResponse _,
+          Message.TimeoutNow _,
+          Message.Syncing _,
+          Message.Paused _ ->
+          0;
+    };
   }
 
   private static long of(Payload payload) {
-    if (payload instanceof Payload.Command command) {
-      return command.bytes().length();
-    }
-    return payload instanceof Payload.Members members
-        ? (long) PER_NODE * members.membership().size()
-        : 0;
+    return switch (payload) {
+      case Payload.Command command -> command.bytes().length();
+      case Payload.Members members -> (long) PER_NODE * members.membership().size();
+      case Payload.Empty _ -> 0;
+    };
   }
 
   private static long of(Response response) {
-    if (response instanceof Response.Value value) {
-      return value.value().length();
-    }
-    if (response instanceof Response.KeyList list) {
-      return lengths(list.keys());
-    }
-    if (response instanceof Response.Txn txn) {
-      return of(txn);
-    }
-    if (response instanceof Response.NestedTxn txn) {
-      return of(txn.result());
-    }
-    if (response instanceof Response.LeaseTime time) {
-      return lengths(time.keys());
-    }
-    if (response instanceof Response.Nodes nodes) {
-      return (long) PER_NODE * nodes.nodes().size();
-    }
-    if (response instanceof Response.StatusReport report) {
-      return (long) FIXED * report.fields().size();
-    }
-    return response instanceof Response.Failed failed ? failed.text().length() : 0;
+    return switch (response) {
+      case Response.Stored _,
+          Response.Deleted _,
+          Response.Compacted _,
+          Response.LeaseGranted _,
+          Response.LeaseKept _,
+          Response.LeaseRevoked _,
+          Response.Added _,
+          Response.Removed _,
+          Response.Transferred _,
+          Response.Pong _,
+          Response.Stopping _ ->
+          0;
+      case Response.Value value -> value.value().length();
+      case Response.KeyList list -> lengths(list.keys());
+      case Response.Txn txn -> of(txn);
+      case Response.NestedTxn txn -> of(txn.result());
+      case Response.LeaseTime time -> lengths(time.keys());
+      case Response.Nodes nodes -> (long) PER_NODE * nodes.nodes().size();
+      case Response.StatusReport report -> (long) FIXED * report.fields().size();
+      case Response.Failed failed -> failed.text().length();
+      // These are never forwarded; see ResponseCodec.
+      case Response.Events _,
+          Response.Leader _,
+          Response.LeaseList _,
+          Response.BackupBegun _,
+          Response.BackupPart _,
+          Response.Moved _,
+          Response.Probed _ ->
+          0;
+    };
   }
 
   private static long of(Response.Txn txn) {
@@ -121,17 +135,19 @@ public final class MessageSize {
   }
 
   private static long of(StepResult result) {
-    if (result instanceof StepResult.Branch branch) {
-      return PER_ENTRY + branch.results().stream().mapToLong(MessageSize::of).sum();
-    }
-    if (result instanceof StepResult.Stored stored) {
-      return PER_ENTRY + (stored.previous() == null ? 0 : PER_ROW + stored.previous().bytes());
-    }
-    List<StepResult.KeyItem> rows =
-        result instanceof StepResult.Found found
-            ? found.items()
-            : ((StepResult.Deleted) result).previous();
-    return PER_ENTRY + rows.stream().mapToLong(row -> PER_ROW + row.bytes()).sum();
+    return PER_ENTRY
+        + switch (result) {
+          case StepResult.Branch branch ->
+              branch.results().stream().mapToLong(MessageSize::of).sum();
+          case StepResult.Stored(StepResult.KeyItem previous) ->
+              previous == null ? 0 : PER_ROW + previous.bytes();
+          case StepResult.Found found -> rows(found.items());
+          case StepResult.Deleted deleted -> rows(deleted.previous());
+        };
+  }
+
+  private static long rows(List<StepResult.KeyItem> rows) {
+    return rows.stream().mapToLong(row -> PER_ROW + row.bytes()).sum();
   }
 
   private static long lengths(List<Bytes> keys) {

@@ -31,36 +31,34 @@ final class RequestCodec {
   private RequestCodec() {}
 
   static void write(ByteWriter out, Request request) {
-    if (request instanceof Request.Change change) {
-      out.u8(change.reserved() ? RESERVED_CHANGE : CHANGE)
-          .bytes(StoreCodec.encode(change.command()));
-    } else if (request instanceof Request.Get get) {
-      out.u8(GET).bytes(get.key()).bool(get.local());
-    } else if (request instanceof Request.Keys keys) {
-      out.u8(KEYS).bytes(keys.prefix()).i32(keys.limit());
-    } else if (request instanceof Request.Add add) {
-      out.u8(ADD).i32(add.id());
-      WireText.write(out, add.name());
-      WireText.write(out, add.host());
-      out.u16(add.ralePort()).u16(add.dstorePort());
-    } else if (request instanceof Request.Remove remove) {
-      writeRemove(out, remove);
-    } else if (request instanceof Request.Transfer transfer) {
-      out.u8(TRANSFER).i32(transfer.id());
-    } else if (request instanceof Request.LeaseKeepAlive keepAlive) {
-      out.u8(LEASE_KEEP_ALIVE).i64(keepAlive.lease());
-    } else if (request instanceof Request.LeaseTime time) {
-      out.u8(LEASE_TIME).i64(time.lease());
-    } else if (request instanceof Request.Ping) {
-      out.u8(PING);
-    } else if (request instanceof Request.Status) {
-      out.u8(STATUS);
-    } else if (request instanceof Request.ListNodes) {
-      out.u8(LIST);
-    } else if (request instanceof Request.Stop) {
-      out.u8(STOP);
-    } else {
-      throw new IllegalStateException(request + " cannot be forwarded");
+    switch (request) {
+      case Request.Change(StoreCommand command, boolean reserved) ->
+          out.u8(reserved ? RESERVED_CHANGE : CHANGE).bytes(StoreCodec.encode(command));
+      case Request.Get get -> out.u8(GET).bytes(get.key()).bool(get.local());
+      case Request.Keys keys -> out.u8(KEYS).bytes(keys.prefix()).i32(keys.limit());
+      case Request.Add(int id, String name, String host, int ralePort, int dstorePort) -> {
+        WireText.write(out.u8(ADD).i32(id), name);
+        WireText.write(out, host);
+        out.u16(ralePort).u16(dstorePort);
+      }
+      case Request.Remove remove -> writeRemove(out, remove);
+      case Request.Transfer(int id) -> out.u8(TRANSFER).i32(id);
+      case Request.LeaseKeepAlive(long lease) -> out.u8(LEASE_KEEP_ALIVE).i64(lease);
+      case Request.LeaseTime(long lease) -> out.u8(LEASE_TIME).i64(lease);
+      case Request.Ping _ -> out.u8(PING);
+      case Request.Status _ -> out.u8(STATUS);
+      case Request.ListNodes _ -> out.u8(LIST);
+      case Request.Stop _ -> out.u8(STOP);
+      case Request.Read _,
+          Request.Leases _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Move _,
+          Request.Probe _ ->
+          throw new IllegalStateException(request + " cannot be forwarded");
     }
   }
 

@@ -75,55 +75,59 @@ final class ResponseCodec {
   private ResponseCodec() {}
 
   static void write(ByteWriter out, Response response) {
-    if (response instanceof Response.Value value) {
-      out.u8(VALUE).bytes(value.value());
-      out.i64(value.revision()).i64(value.createdRevision()).i64(value.version());
-    } else if (response instanceof Response.Stored stored) {
-      out.u8(STORED);
-      out.i64(stored.revision()).i64(stored.createdRevision()).i64(stored.version());
-    } else if (response instanceof Response.Deleted deleted) {
-      out.u8(DELETED).i32(deleted.count()).i64(deleted.revision());
-    } else if (response instanceof Response.KeyList list) {
-      out.u8(KEY_LIST).bool(list.truncated()).i32(list.keys().size());
-      list.keys().forEach(out::bytes);
-    } else if (response instanceof Response.Failed failed) {
-      ERROR_CODES.write(out.u8(FAILED), failed.code());
-      WireText.write(out, failed.message());
-      WireText.writeOptional(out, failed.detail());
-      WireText.writeOptional(out, failed.hint());
-      out.i64(failed.revision());
-    } else if (response instanceof Response.Added added) {
-      out.u8(ADDED).i32(added.id()).bool(added.already()).bool(added.founded());
-    } else if (response instanceof Response.Removed removed) {
-      out.u8(REMOVED).i32(removed.id());
-    } else if (response instanceof Response.Transferred transferred) {
-      out.u8(TRANSFERRED).i32(transferred.leaderId());
-    } else if (response instanceof Response.Nodes nodes) {
-      out.u8(NODES).i32(nodes.nodes().size());
-      nodes.nodes().forEach(node -> write(out, node));
-    } else if (response instanceof Response.StatusReport status) {
-      out.u8(STATUS_REPORT).i32(status.fields().size());
-      status.fields().forEach(field -> write(out, field));
-    } else if (response instanceof Response.Txn txn) {
-      TxnResults.write(out.u8(TXN).bool(txn.succeeded()).i64(txn.revision()), txn.results());
-    } else if (response instanceof Response.LeaseGranted granted) {
-      out.u8(LEASE_GRANTED).i64(granted.lease()).i64(granted.ttlMs());
-    } else if (response instanceof Response.LeaseKept kept) {
-      out.u8(LEASE_KEPT).i64(kept.lease()).i64(kept.ttlMs());
-    } else if (response instanceof Response.LeaseRevoked revoked) {
-      out.u8(LEASE_REVOKED).i64(revoked.lease()).i32(revoked.deleted()).i64(revoked.revision());
-    } else if (response instanceof Response.NestedTxn txn) {
-      StepResults.write(out.u8(NESTED_TXN).i64(txn.revision()), txn.result());
-    } else if (response instanceof Response.Compacted compacted) {
-      out.u8(COMPACTED).i64(compacted.revision());
-    } else if (response instanceof Response.LeaseTime time) {
-      out.u8(LEASE_TIME).i64(time.lease()).i64(time.ttlMs()).i64(time.leftMs());
-      out.i32(time.keys().size());
-      time.keys().forEach(out::bytes);
-    } else if (response instanceof Response.Pong || response instanceof Response.Stopping) {
-      out.u8(response instanceof Response.Pong ? PONG : STOPPING);
-    } else {
-      throw new IllegalStateException(response + " cannot be forwarded");
+    switch (response) {
+      case Response.Value(Bytes value, long revision, long created, long version) ->
+          out.u8(VALUE).bytes(value).i64(revision).i64(created).i64(version);
+      case Response.Stored(long revision, long created, long version) ->
+          out.u8(STORED).i64(revision).i64(created).i64(version);
+      case Response.Deleted(int count, long revision) -> out.u8(DELETED).i32(count).i64(revision);
+      case Response.KeyList(List<Bytes> keys, boolean truncated, _) -> {
+        out.u8(KEY_LIST).bool(truncated).i32(keys.size());
+        keys.forEach(out::bytes);
+      }
+      case Response.Failed failed -> {
+        ERROR_CODES.write(out.u8(FAILED), failed.code());
+        WireText.write(out, failed.message());
+        WireText.writeOptional(out, failed.detail());
+        WireText.writeOptional(out, failed.hint());
+        out.i64(failed.revision());
+      }
+      case Response.Added(int id, boolean already, boolean founded) ->
+          out.u8(ADDED).i32(id).bool(already).bool(founded);
+      case Response.Removed(int id) -> out.u8(REMOVED).i32(id);
+      case Response.Transferred(int leaderId) -> out.u8(TRANSFERRED).i32(leaderId);
+      case Response.Nodes(List<NodeInfo> nodes) -> {
+        out.u8(NODES).i32(nodes.size());
+        nodes.forEach(node -> write(out, node));
+      }
+      case Response.StatusReport(List<Response.Field> fields) -> {
+        out.u8(STATUS_REPORT).i32(fields.size());
+        fields.forEach(field -> write(out, field));
+      }
+      case Response.Txn txn ->
+          TxnResults.write(out.u8(TXN).bool(txn.succeeded()).i64(txn.revision()), txn.results());
+      case Response.NestedTxn txn ->
+          StepResults.write(out.u8(NESTED_TXN).i64(txn.revision()), txn.result());
+      case Response.Compacted(long revision) -> out.u8(COMPACTED).i64(revision);
+      case Response.LeaseGranted(long lease, long ttlMs) ->
+          out.u8(LEASE_GRANTED).i64(lease).i64(ttlMs);
+      case Response.LeaseKept(long lease, long ttlMs) -> out.u8(LEASE_KEPT).i64(lease).i64(ttlMs);
+      case Response.LeaseRevoked(long lease, int deleted, long revision) ->
+          out.u8(LEASE_REVOKED).i64(lease).i32(deleted).i64(revision);
+      case Response.LeaseTime(long lease, long ttlMs, long leftMs, List<Bytes> keys) -> {
+        out.u8(LEASE_TIME).i64(lease).i64(ttlMs).i64(leftMs).i32(keys.size());
+        keys.forEach(out::bytes);
+      }
+      case Response.Pong _ -> out.u8(PONG);
+      case Response.Stopping _ -> out.u8(STOPPING);
+      case Response.Events _,
+          Response.Leader _,
+          Response.LeaseList _,
+          Response.BackupBegun _,
+          Response.BackupPart _,
+          Response.Moved _,
+          Response.Probed _ ->
+          throw new IllegalStateException(response + " cannot be forwarded");
     }
   }
 

@@ -24,15 +24,14 @@ final class StepResults {
   static void write(ByteWriter out, StepResult.Branch branch) {
     out.bool(branch.succeeded()).u8(branch.results().size());
     for (StepResult result : branch.results()) {
-      if (result instanceof StepResult.Stored stored) {
-        KeyItem previous = stored.previous();
-        write(out.u8(STORED), previous == null ? List.of() : List.of(previous));
-      } else if (result instanceof StepResult.Deleted deleted) {
-        write(out.u8(DELETED).i32(deleted.count()), deleted.previous());
-      } else if (result instanceof StepResult.Found found) {
-        write(out.u8(FOUND).i32(found.count()), found.items());
-      } else {
-        write(out.u8(BRANCH), (StepResult.Branch) result);
+      switch (result) {
+        case StepResult.Stored(KeyItem previous) ->
+            write(out.u8(STORED), previous == null ? List.of() : List.of(previous));
+        case StepResult.Deleted(int count, List<KeyItem> previous) ->
+            write(out.u8(DELETED).i32(count), previous);
+        case StepResult.Found(List<KeyItem> items, int count) ->
+            write(out.u8(FOUND).i32(count), items);
+        case StepResult.Branch inner -> write(out.u8(BRANCH), inner);
       }
     }
   }

@@ -21,19 +21,16 @@ final class TxnResults {
   static void write(ByteWriter out, List<TxnResult> results) {
     out.u8(results.size());
     for (TxnResult result : results) {
-      if (result instanceof TxnResult.Stored stored) {
-        out.u8(STORED).i64(stored.createdRevision()).i64(stored.version());
-      } else if (result instanceof TxnResult.Deleted deleted) {
-        out.u8(DELETED).u8(deleted.count());
-      } else if (result instanceof TxnResult.Got got) {
-        out.u8(GOT).i64(got.revision()).i64(got.createdRevision()).i64(got.version());
-        Bytes value = got.value();
-        out.bool(value != null);
-        if (value != null) {
-          out.bytes(value);
+      switch (result) {
+        case TxnResult.Stored(long created, long version) ->
+            out.u8(STORED).i64(created).i64(version);
+        case TxnResult.Deleted(int count) -> out.u8(DELETED).u8(count);
+        case TxnResult.Got(long revision, long created, long version, Bytes value) -> {
+          out.u8(GOT).i64(revision).i64(created).i64(version).bool(value != null);
+          if (value != null) {
+            out.bytes(value);
+          }
         }
-      } else {
-        throw new IllegalStateException("unexpected " + result.getClass());
       }
     }
   }

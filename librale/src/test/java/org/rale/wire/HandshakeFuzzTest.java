@@ -38,7 +38,8 @@ final class HandshakeFuzzTest {
   private static byte[] sealed(byte[] opened) {
     ByteWriter out = new ByteWriter();
     out.raw(MAGIC, 0, MAGIC.length).raw(opened, 0, VERSIONS);
-    int start = Frame.begin(out, opened[VERSIONS] & 0xff);
+    int start = out.size();
+    Frame.begin(out, opened[VERSIONS] & 0xff);
     out.raw(opened, VERSIONS + 1, opened.length - VERSIONS - 1);
     Frame.end(out, start, Integer.MAX_VALUE);
     return out.toBytes().toByteArray();

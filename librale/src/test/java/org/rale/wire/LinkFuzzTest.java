@@ -55,7 +55,8 @@ final class LinkFuzzTest {
     read(input);
     if (input.length > 0) {
       ByteWriter out = new ByteWriter();
-      int start = Frame.begin(out, input[0] & 0xff);
+      int start = out.size();
+      Frame.begin(out, input[0] & 0xff);
       out.raw(input, 1, input.length - 1);
       Frame.end(out, start, LinkCodec.MAX_PAYLOAD_BYTES);
       read(out.toBytes().toByteArray());

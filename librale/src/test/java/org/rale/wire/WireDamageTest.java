@@ -119,7 +119,8 @@ class WireDamageTest {
     int refused = 0;
     for (int i = 0; i < 50_000; i++) {
       ByteWriter out = new ByteWriter();
-      int start = Frame.begin(out, random.nextInt(10));
+      int start = out.size();
+      Frame.begin(out, random.nextInt(10));
       byte[] garbage = new byte[random.nextInt(60)];
       random.nextBytes(garbage);
       if (garbage.length > 0) {
@@ -263,7 +264,8 @@ class WireDamageTest {
 
   private static byte[] sealed(int kind, Consumer<ByteWriter> payload) {
     return written(out -> {
-      int start = Frame.begin(out, kind);
+      int start = out.size();
+      Frame.begin(out, kind);
       payload.accept(out);
       Frame.end(out, start, LinkCodec.MAX_PAYLOAD_BYTES);
     });

@@ -90,14 +90,19 @@ public final class Renewals {
 
   /** Takes a message of the leader of this node's term. Returns the answers: one or none. */
   public List<LeaseMessage> hear(LeaseMessage message) {
-    if (message instanceof LeaseMessage.Renewed renewed) {
-      renewed.leases().forEach(lease -> note(lease, renewed.term(), renewed.number(), nextTick()));
-      return List.of(new LeaseMessage.Noted(renewed.term(), renewed.number()));
-    }
-    if (message instanceof LeaseMessage.Summary summary) {
-      take(summary);
-    }
-    return message instanceof LeaseMessage.Query ? List.of(report(message.term())) : List.of();
+    return switch (message) {
+      case LeaseMessage.Renewed(long term, long number, List<Long> leases) -> {
+        leases.forEach(lease -> note(lease, term, number, nextTick()));
+        yield List.of(new LeaseMessage.Noted(term, number));
+      }
+      case LeaseMessage.Summary summary -> {
+        take(summary);
+        yield List.of();
+      }
+      case LeaseMessage.Query(long term) -> List.of(report(term));
+      // These are answers to a leader.
+      case LeaseMessage.Noted _, LeaseMessage.Report _ -> List.of();
+    };
   }
 
   private void take(LeaseMessage.Summary summary) {

@@ -36,31 +36,43 @@ public final class MembershipCoordinator {
     this.operations = operations;
   }
 
-  /** Whether this class handles such a request. */
+  /** Returns whether this class handles such a request. */
   public static boolean isMembershipRequest(Request request) {
     return request instanceof Request.Add
         || request instanceof Request.Remove
         || request instanceof Request.Transfer;
   }
 
-  /** Begins to work on the request, answers it, or parks it to be tried again. */
-  public void take(Operation operation) {
-    if (task != null && operation.request() instanceof Request.Remove remove && isMeant(remove)) {
+  /** Begins to work on an ADD, answers it, or parks it to be tried again. */
+  public void take(Operation operation, Request.Add add) {
+    if (!parkIfBusy(operation)) {
+      add(operation, add);
+    }
+  }
+
+  /** Begins to work on a REMOVE, answers it, or parks it to be tried again. */
+  public void take(Operation operation, Request.Remove remove) {
+    if (task != null && isMeant(remove)) {
       task.removalAsked(remove.id());
     }
-    if (task != null && !task.isOver()) {
-      operations.park(operation, false);
-      return;
-    }
-    if (operation.request() instanceof Request.Add add) {
-      add(operation, add);
-    } else if (operation.request() instanceof Request.Remove remove) {
+    if (!parkIfBusy(operation)) {
       remove(operation, remove);
-    } else if (operation.request() instanceof Request.Transfer transfer) {
-      begin(operation, new TransferLeadership(context, operations, operation, transfer.id()));
-    } else {
-      throw new IllegalStateException("no membership change: " + operation.request());
     }
+  }
+
+  /** Begins to work on a TRANSFER, or parks it to be tried again. */
+  public void take(Operation operation, Request.Transfer transfer) {
+    if (!parkIfBusy(operation)) {
+      begin(operation, new TransferLeadership(context, operations, operation, transfer.id()));
+    }
+  }
+
+  private boolean parkIfBusy(Operation operation) {
+    boolean busy = task != null && !task.isOver();
+    if (busy) {
+      operations.park(operation, false);
+    }
+    return busy;
   }
 
   /**

@@ -280,10 +280,21 @@ public final class Lessor {
       renewals
           .hear(message)
           .forEach(answer -> context.out.send(from, new PeerMessage.Leases(answer)));
-    } else if (open != null && message instanceof LeaseMessage.Noted noted) {
-      open.announcements().hear(from, noted);
-    } else if (recovery != null && message instanceof LeaseMessage.Report report) {
-      recovery.hear(from, report);
+      return;
+    }
+    switch (message) {
+      case LeaseMessage.Noted noted -> {
+        if (open != null) {
+          open.announcements().hear(from, noted);
+        }
+      }
+      case LeaseMessage.Report report -> {
+        if (recovery != null) {
+          recovery.hear(from, report);
+        }
+      }
+      // Only a leader sends these, and this node leads the term.
+      case LeaseMessage.Renewed _, LeaseMessage.Summary _, LeaseMessage.Query _ -> {}
     }
   }
 

@@ -370,12 +370,11 @@ public final class Operations {
   }
 
   public void tell(Requester requester, Response response) {
-    if (requester instanceof Requester.Client client) {
-      out.reply(client.token(), response);
-    } else if (requester instanceof Requester.Node node) {
-      out.send(node.nodeId(), new PeerMessage.ForwardReply(node.id(), response));
-    } else if (!(requester instanceof Requester.Nobody)) {
-      throw new IllegalStateException("unexpected " + requester);
+    switch (requester) {
+      case Requester.Client(long token) -> out.reply(token, response);
+      case Requester.Node(int nodeId, long id, _) ->
+          out.send(nodeId, new PeerMessage.ForwardReply(id, response));
+      case Requester.Nobody _ -> {}
     }
   }
 }

@@ -27,13 +27,8 @@ import org.rale.request.Response.Failed;
  * its end. The next turn goes on (S-16).
  */
 public final class PendingReads {
-  /**
-   * About the memory that an answer takes beside its content, and a key in a list beside its own
-   * bytes.
-   */
+  /** About the memory that an answer takes beside its content. */
   private static final int FIXED_BYTES = 512;
-
-  private static final int KEY_FIXED_BYTES = 32;
 
   /** The cost of undoing one change, in bytes of the turn's reply budget. */
   private static final long CHANGE_BYTES = 64;
@@ -143,7 +138,7 @@ public final class PendingReads {
       return 0;
     }
     operations.answer(operation, response);
-    return bytes(response) + CHANGE_BYTES * undone(operation.request());
+    return FIXED_BYTES + Responses.bytes(response) + CHANGE_BYTES * undone(operation.request());
   }
 
   /** Whether this node answers the read from what it has applied, without asking the leader. */
@@ -177,38 +172,33 @@ public final class PendingReads {
     return !readable.isEmpty() && readable.peek().index() <= context.raft().appliedIndex();
   }
 
-  /** The answer to the read; null if another node has to be asked. */
+  /** Returns the answer to the read, or null if another node has to be asked. */
   private @Nullable Response response(Operation operation) {
-    Request request = operation.request();
-    if (request instanceof Request.LeaseKeepAlive keepAlive) {
-      return leases.keepAlive(keepAlive.lease(), operation.term());
-    }
-    if (request instanceof Request.LeaseTime time) {
-      return leases.timeLeft(time.lease(), operation.term());
-    }
-    if (request instanceof Request.Read read) {
-      return read(read);
-    }
-    if (request instanceof Request.Change change
-        && change.command() instanceof StoreCommand.Txn txn) {
-      return Responses.of(context.store().read(txn));
-    }
-    if (request instanceof Request.Leases) {
-      return new Response.LeaseList(context.store().leases());
-    }
-    if (request instanceof Request.Get get) {
-      return value(get);
-    }
-    if (request instanceof Request.Keys keys) {
-      return keys(keys);
-    }
-    if (request instanceof Request.Backup) {
-      return backups.begin();
-    }
-    if (request instanceof Request.BackupPiece piece) {
-      return backups.piece(piece);
-    }
-    throw new IllegalStateException("not a read: " + request);
+    return switch (operation.request()) {
+      case Request.Get get -> value(get);
+      case Request.Read read -> read(read);
+      case Request.Change(StoreCommand.Txn txn, _) -> Responses.of(context.store().read(txn));
+      case Request.Keys keys -> keys(keys);
+      case Request.LeaseKeepAlive(long lease) -> leases.keepAlive(lease, operation.term());
+      case Request.LeaseTime(long lease) -> leases.timeLeft(lease, operation.term());
+      case Request.Leases _ -> new Response.LeaseList(context.store().leases());
+      case Request.Backup _ -> backups.begin();
+      case Request.BackupPiece piece -> backups.piece(piece);
+      case Request.Change _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Add _,
+          Request.Remove _,
+          Request.Move _,
+          Request.Transfer _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.Probe _,
+          Request.Stop _ ->
+          throw new IllegalStateException("not a read: " + operation.request());
+    };
   }
 
   /** The answer to a GET from what this node has applied. */
@@ -244,19 +234,5 @@ public final class PendingReads {
         truncated ? keys.subList(0, request.limit()) : keys,
         truncated,
         context.store().appliedIndex());
-  }
-
-  private static long bytes(Response response) {
-    long bytes = FIXED_BYTES;
-    if (response instanceof Response.Value value) {
-      bytes += value.value().length();
-    } else if (response instanceof Response.BackupPart part) {
-      bytes += part.data().length();
-    } else if (response instanceof Response.KeyList list) {
-      for (Bytes key : list.keys()) {
-        bytes += KEY_FIXED_BYTES + key.length();
-      }
-    }
-    return bytes + Responses.bytes(response);
   }
 }

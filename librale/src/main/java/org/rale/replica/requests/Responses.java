@@ -21,60 +21,41 @@ public final class Responses {
    */
   private static final int PART_BYTES = 64;
 
+  /** About the memory that a key in a list takes beside its own bytes. */
+  private static final int KEY_FIXED_BYTES = 32;
+
   private Responses() {}
 
   public static Response of(Request request, Outcome outcome) {
-    if (outcome instanceof Outcome.Stored stored) {
-      return new Response.Stored(stored.revision(), stored.createdRevision(), stored.version());
-    }
-    if (outcome instanceof Outcome.Deleted deleted) {
-      return new Response.Deleted(deleted.count(), deleted.revision());
-    }
-    if (outcome instanceof Outcome.Mismatch mismatch) {
-      return Failed.revisionMismatch(mismatch.revision());
-    }
-    if (outcome instanceof Outcome.Txn txn) {
-      return of(txn);
-    }
-    if (outcome instanceof Outcome.NestedTxn txn) {
-      return new Response.NestedTxn(txn.revision(), txn.result());
-    }
-    if (outcome instanceof Outcome.Refused refused) {
-      return Failures.refused(refused);
-    }
-    if (outcome instanceof Outcome.UnknownRevision unknown) {
-      return Failures.unknownRevision(unknown.revision(), unknown.nearest());
-    }
-    if (outcome instanceof Outcome.Compacted compacted) {
-      return new Response.Compacted(compacted.revision());
-    }
-    if (outcome instanceof Outcome.Applied) {
-      return Failures.unknownOutcome(request, "it was applied, but its result is no longer known");
-    }
-    if (outcome instanceof Outcome.LeaseGranted granted) {
-      return new Response.LeaseGranted(granted.lease(), granted.ttlMs());
-    }
-    if (outcome instanceof Outcome.LeaseEnded ended) {
-      return new Response.LeaseRevoked(ended.lease(), ended.deleted(), ended.revision());
-    }
-    if (outcome instanceof Outcome.LeaseMissing missing) {
-      return Failures.leaseNotFound(missing.lease());
-    }
-    if (outcome instanceof Outcome.LeaseLimit limit) {
-      return Failures.leaseLimit(limit.lease());
-    }
-    if (outcome instanceof Outcome.Forgotten) {
-      return Failures.unknownOutcome(
-          request, "it was sent before, and its outcome is no longer known");
-    }
-    throw new IllegalStateException("unexpected " + outcome.getClass());
+    return switch (outcome) {
+      case Outcome.Stored(long revision, long created, long version) ->
+          new Response.Stored(revision, created, version);
+      case Outcome.Deleted(int count, long revision) -> new Response.Deleted(count, revision);
+      case Outcome.Mismatch(long revision) -> Failed.revisionMismatch(revision);
+      case Outcome.Txn txn -> of(txn);
+      case Outcome.NestedTxn txn -> new Response.NestedTxn(txn.revision(), txn.result());
+      case Outcome.Refused refused -> Failures.refused(refused);
+      case Outcome.UnknownRevision(long revision, long nearest) ->
+          Failures.unknownRevision(revision, nearest);
+      case Outcome.Compacted(long revision) -> new Response.Compacted(revision);
+      case Outcome.Applied _ ->
+          Failures.unknownOutcome(request, "it was applied, but its result is no longer known");
+      case Outcome.LeaseGranted(long lease, long ttlMs) -> new Response.LeaseGranted(lease, ttlMs);
+      case Outcome.LeaseEnded(long lease, int deleted, long revision) ->
+          new Response.LeaseRevoked(lease, deleted, revision);
+      case Outcome.LeaseMissing(long lease) -> Failures.leaseNotFound(lease);
+      case Outcome.LeaseLimit(long lease) -> Failures.leaseLimit(lease);
+      case Outcome.Forgotten _ ->
+          Failures.unknownOutcome(
+              request, "it was sent before, and its outcome is no longer known");
+    };
   }
 
   public static Response.Txn of(Outcome.Txn txn) {
     return new Response.Txn(txn.succeeded(), txn.revision(), txn.results());
   }
 
-  /** About the size of these changes in bytes. */
+  /** Estimates the size of these changes in bytes. */
   static long bytes(List<KeyChange> changes) {
     long bytes = 0;
     for (KeyChange change : changes) {
@@ -90,35 +71,54 @@ public final class Responses {
   private static long bytes(StepResult.Branch branch) {
     long bytes = 0;
     for (StepResult result : branch.results()) {
-      if (result instanceof StepResult.Found found) {
-        bytes += (long) PART_BYTES * found.items().size() + found.bytes();
-      } else if (result instanceof StepResult.Branch inner) {
-        bytes += bytes(inner);
-      }
+      bytes +=
+          switch (result) {
+            case StepResult.Found found -> (long) PART_BYTES * found.items().size() + found.bytes();
+            case StepResult.Branch inner -> bytes(inner);
+            case StepResult.Stored _, StepResult.Deleted _ -> 0;
+          };
     }
     return bytes;
   }
 
-  /**
-   * About the size of what a transaction read or of a list of leases or of their keys, in bytes; 0
-   * for other responses.
-   */
+  /** Estimates the size in bytes of the part of a read's reply that varies in length. */
   static long bytes(Response response) {
-    if (response instanceof Response.LeaseList list) {
-      return (long) PART_BYTES * list.leases().size();
-    }
-    if (response instanceof Response.LeaseTime time) {
-      return (long) PART_BYTES * time.keys().size();
-    }
-    if (response instanceof Response.NestedTxn txn) {
-      return bytes(txn.result());
-    }
+    return switch (response) {
+      case Response.Value value -> value.value().length();
+      case Response.KeyList list ->
+          list.keys().stream().mapToLong(key -> KEY_FIXED_BYTES + key.length()).sum();
+      case Response.Txn txn -> bytes(txn);
+      case Response.NestedTxn txn -> bytes(txn.result());
+      case Response.LeaseList list -> (long) PART_BYTES * list.leases().size();
+      case Response.LeaseTime time -> (long) PART_BYTES * time.keys().size();
+      case Response.BackupPart part -> part.data().length();
+      case Failed _, Response.LeaseKept _, Response.BackupBegun _ -> 0;
+      // PendingReads gives none of these.
+      case Response.Stored _,
+          Response.Deleted _,
+          Response.Compacted _,
+          Response.Events _,
+          Response.Leader _,
+          Response.LeaseGranted _,
+          Response.LeaseRevoked _,
+          Response.Added _,
+          Response.Removed _,
+          Response.Moved _,
+          Response.Transferred _,
+          Response.Nodes _,
+          Response.StatusReport _,
+          Response.Pong _,
+          Response.Probed _,
+          Response.Stopping _ ->
+          0;
+    };
+  }
+
+  private static long bytes(Response.Txn txn) {
     long bytes = 0;
-    if (response instanceof Response.Txn txn) {
-      for (TxnResult result : txn.results()) {
-        Bytes value = result instanceof TxnResult.Got got ? got.value() : null;
-        bytes += PART_BYTES + (value == null ? 0 : value.length());
-      }
+    for (TxnResult result : txn.results()) {
+      Bytes value = result instanceof TxnResult.Got got ? got.value() : null;
+      bytes += PART_BYTES + (value == null ? 0 : value.length());
     }
     return bytes;
   }

@@ -226,51 +226,41 @@ public final class SizeLimit {
   }
 
   /**
+   * Returns by how much a command may make the table grow.
+   *
    * @param lookUp whether the rows that the command replaces are subtracted
    */
   private Growth growth(StoreCommand command, boolean lookUp) {
-    if (command instanceof StoreCommand.Put put) {
-      return growth(put.key(), put.value(), put.lease(), lookUp);
-    }
-    if (command instanceof StoreCommand.CompareAndSet cas) {
-      return growth(cas.key(), cas.value(), cas.lease(), lookUp);
-    }
-    if (command instanceof StoreCommand.Txn txn) {
-      return growth(txn.then(), lookUp).max(growth(txn.otherwise(), lookUp));
-    }
-    if (command instanceof StoreCommand.NestedTxn nested) {
-      return growth(nested.txn(), lookUp);
-    }
-    if (command instanceof StoreCommand.LeaseGrant) {
-      return new Growth(LEASE_BYTES, HeapCost.LEASE_BYTES);
-    }
-    if (command instanceof StoreCommand.Delete
-        || command instanceof StoreCommand.Compact
-        || command instanceof StoreCommand.Advance
-        || command instanceof StoreCommand.LeaseRevoke
-        || command instanceof StoreCommand.OfLeader) {
-      return Growth.NONE;
-    }
-    throw new IllegalStateException("unexpected " + command.getClass());
+    return switch (command) {
+      case StoreCommand.Put put -> growth(put.key(), put.value(), put.lease(), lookUp);
+      case StoreCommand.CompareAndSet cas -> growth(cas.key(), cas.value(), cas.lease(), lookUp);
+      case StoreCommand.Txn txn -> growth(txn.then(), lookUp).max(growth(txn.otherwise(), lookUp));
+      case StoreCommand.NestedTxn nested -> growth(nested.txn(), lookUp);
+      case StoreCommand.LeaseGrant _ -> new Growth(LEASE_BYTES, HeapCost.LEASE_BYTES);
+      case StoreCommand.Delete _,
+          StoreCommand.Compact _,
+          StoreCommand.Advance _,
+          StoreCommand.LeaseRevoke _,
+          StoreCommand.OfLeader _ ->
+          Growth.NONE;
+    };
   }
 
   private Growth growth(Step step, boolean lookUp) {
-    if (step instanceof Step.Put put) {
-      return growth(put.key(), put.value(), put.lease(), lookUp);
+    return switch (step) {
+      case Step.Put put -> growth(put.key(), put.value(), put.lease(), lookUp);
+      case Step.Branch branch ->
+          growthOfSteps(branch.then(), lookUp).max(growthOfSteps(branch.otherwise(), lookUp));
+      case Step.Delete _, Step.Read _ -> Growth.NONE;
+    };
+  }
+
+  private Growth growthOfSteps(List<Step> steps, boolean lookUp) {
+    Growth sum = Growth.NONE;
+    for (Step step : steps) {
+      sum = sum.plus(growth(step, lookUp));
     }
-    if (step instanceof Step.Delete || step instanceof Step.Read) {
-      return Growth.NONE;
-    }
-    Step.Branch branch = (Step.Branch) step;
-    Growth then = Growth.NONE;
-    Growth otherwise = Growth.NONE;
-    for (Step each : branch.then()) {
-      then = then.plus(growth(each, lookUp));
-    }
-    for (Step each : branch.otherwise()) {
-      otherwise = otherwise.plus(growth(each, lookUp));
-    }
-    return then.max(otherwise);
+    return sum;
   }
 
   private Growth growth(List<TxnOp> steps, boolean lookUp) {

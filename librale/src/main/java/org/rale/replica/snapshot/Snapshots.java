@@ -84,23 +84,6 @@ public final class Snapshots {
     this.logBytes = use.logBytes();
   }
 
-  /** Carries out an effect that concerns snapshots; any other one is a bug. */
-  public void carryOut(Effect effect) {
-    if (effect instanceof Effect.SendSnapshot send) {
-      send(send.to());
-    } else if (effect instanceof Effect.StopSnapshot stop) {
-      stop(stop.to());
-    } else if (effect instanceof Effect.PieceAnswer answer) {
-      answered(answer.from(), answer.answer());
-    } else if (effect instanceof Effect.Piece piece) {
-      receive(piece);
-    } else if (effect instanceof Effect.Install install) {
-      install(install);
-    } else {
-      throw new IllegalStateException("unexpected " + effect);
-    }
-  }
-
   /** Returns what a new cluster.db must hold. The table must be at Raft's applied index. */
   public Salvage salvage() {
     RaftStatus raft = context.raft().status();
@@ -174,7 +157,7 @@ public final class Snapshots {
   }
 
   /** The peer needs a snapshot; {@link #sendWanted} begins a new one. */
-  private void send(int peer) {
+  public void send(int peer) {
     senders.remove(peer);
     wanted.add(peer);
   }
@@ -206,12 +189,14 @@ public final class Snapshots {
     sendNext(peer, sender);
   }
 
-  private void stop(int peer) {
+  /** Ends the sending of a snapshot to the peer. */
+  public void stop(int peer) {
     wanted.remove(peer);
     senders.remove(peer);
   }
 
-  private void answered(int peer, Message.SnapshotResponse answer) {
+  /** Handles the peer's answer to a piece. */
+  public void answered(int peer, Message.SnapshotResponse answer) {
     SnapshotSender sender = senders.get(peer);
     if (sender == null || sender.meta().index() != answer.index()) {
       return;
@@ -258,7 +243,7 @@ public final class Snapshots {
   }
 
   /** Handles a piece that came from the leader. */
-  private void receive(Effect.Piece effect) {
+  public void receive(Effect.Piece effect) {
     if (context.raft().isInstalling()) {
       // This piece came in the same turn as the last one of another snapshot, whose table is still
       // needed.
@@ -320,7 +305,7 @@ public final class Snapshots {
   }
 
   /** Installs the snapshot that has just come, because Raft asks for it. */
-  private void install(Effect.Install effect) {
+  public void install(Effect.Install effect) {
     SnapshotReceiver done = receiver;
     DStore store = done == null ? null : done.table();
     if (done == null || store == null || !done.meta().equals(effect.meta())) {
