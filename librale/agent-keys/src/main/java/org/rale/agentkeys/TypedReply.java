@@ -1,7 +1,7 @@
 package org.rale.agentkeys;
 
+import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -258,7 +258,7 @@ public sealed interface TypedReply {
       try {
         lastCommit = optional(reply, "last-commit").map(Instant::parse);
         began = optional(reply, "began").map(Instant::parse);
-      } catch (DateTimeParseException _) {
+      } catch (DateTimeException _) {
         // By itself, the beginning would say that no commit was replayed.
         lastCommit = Optional.empty();
         began = Optional.empty();
