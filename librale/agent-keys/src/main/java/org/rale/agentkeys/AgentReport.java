@@ -126,7 +126,7 @@ public record AgentReport(
   public enum Delay {
     NONE,
     SET,
-    /** Its agent has found that only the delay keeps it from streaming. */
+    /** The agent has found that only the delay keeps the standby from streaming. */
     WAITING;
 
     static Delay parse(Map<String, String> fields) {
@@ -282,7 +282,7 @@ public record AgentReport(
     return mayLead && !barred;
   }
 
-  /** Returns whether it has the warning {@link ProblemCode#COLLATION_CHANGED}. */
+  /** Returns whether the server has the warning {@link ProblemCode#COLLATION_CHANGED}. */
   public boolean hasChangedCollation() {
     return agent.warnings().stream().anyMatch(each -> each.code() == ProblemCode.COLLATION_CHANGED);
   }
@@ -292,15 +292,17 @@ public record AgentReport(
     return !delayed() && !disk.isFaulty();
   }
 
-  /** Returns whether it is a standby with recovery_min_apply_delay, however that was set. */
+  /**
+   * Returns whether the server is a standby with recovery_min_apply_delay, however that was set.
+   */
   public boolean delayed() {
     return delay != Delay.NONE;
   }
 
   /**
-   * Returns whether it streams, or only waits for its delay. After a restart of either server,
-   * PostgreSQL asks for more WAL only when it has replayed all that it has. So a delayed standby
-   * can be without a stream for as long as its delay, and that is intended.
+   * Returns whether the standby streams, or only waits for its delay. After a restart of either
+   * server, PostgreSQL asks for more WAL only when it has replayed all that it has. So a delayed
+   * standby can be without a stream for as long as its delay, and that is intended.
    */
   public boolean follows() {
     if (streaming || !delayed()) {
@@ -324,8 +326,8 @@ public record AgentReport(
   }
 
   /**
-   * Returns whether it is a standby that admits sessions. Only such a one can grant the short
-   * lease.
+   * Returns whether the server is a standby that admits sessions. Only such a one can grant the
+   * short lease.
    */
   public boolean isHotStandby() {
     return state == State.REPLICA
@@ -346,7 +348,9 @@ public record AgentReport(
         .findFirst();
   }
 
-  /** Returns whether it comes last among equal standbys; see {@link ProblemCode#isDamage}. */
+  /**
+   * Returns whether the server comes last among equal standbys; see {@link ProblemCode#isDamage}.
+   */
   public boolean isDamaged() {
     return agent.warnings().stream().anyMatch(each -> each.code().isDamage());
   }

@@ -42,22 +42,25 @@ public record AgentSiteView(
 
   /** The names are stored, and appear in JSON. Of two answers, the one listed first counts. */
   public enum Condition {
-    /** It accepts writes. */
+    /** The server accepts writes. */
     PRIMARY,
-    /** It is a standby that receives WAL, from either site. */
+    /** A standby that receives WAL, from either site. */
     STREAMING,
-    /** It is a standby that receives no WAL. */
+    /** A standby that receives no WAL. */
     WAITING,
-    /** It takes part in a drill, or still has the data of one. */
+    /** The server takes part in a drill, or still has the data of one. */
     DRILL,
-    /** It runs, but replies with an error, such as that it has too many clients. */
+    /** The server runs, but replies with an error, such as that it has too many clients. */
     FAILING,
-    /** Its agent is connected to this server, but its PostgreSQL does not answer, as in a clone. */
+    /**
+     * The remote agent is connected to this server, but its PostgreSQL does not answer, as in a
+     * clone.
+     */
     PREPARING,
-    /** It has refused the sites' login. */
+    /** The server has refused the sites' login. */
     REJECTING,
     UNREACHABLE,
-    /** It has not been asked yet, or the condition is one of a later release. */
+    /** The server has not been asked yet, or the condition is one of a later release. */
     UNKNOWN;
 
     public String word() {

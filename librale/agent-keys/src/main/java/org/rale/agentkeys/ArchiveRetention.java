@@ -6,9 +6,9 @@ public enum ArchiveRetention {
   ALL,
   /** The latest segments, but perhaps not those that have been waiting. */
   LATEST,
-  /** It does not archive, or a checkpoint may remove any segment. */
+  /** The server does not archive, or a checkpoint may remove any segment. */
   NONE,
-  /** It has not said so yet. */
+  /** The server has not reported its retention yet. */
   UNKNOWN;
 
   /**
@@ -31,7 +31,8 @@ public enum ArchiveRetention {
     if (member.slots().retention() != UNKNOWN) {
       return member.slots().retention();
     }
-    // It keeps a slot for the archive along with its others, but may have just been cloned.
+    // The standby keeps a slot for the archive along with its others, but may have just been
+    // cloned.
     return member.slots().names().isEmpty() ? NONE : LATEST;
   }
 }

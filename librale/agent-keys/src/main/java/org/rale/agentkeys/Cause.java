@@ -56,7 +56,7 @@ public record Cause(
     }
   }
 
-  /** Returns whether it keeps applications from writing. */
+  /** Returns whether the cause keeps applications from writing. */
   public boolean isCritical() {
     return problems.stream().anyMatch(problem -> problem.severity() == Severity.CRITICAL);
   }

@@ -35,7 +35,7 @@ public final class Phrases {
     return begun.endsWith(".") || begun.endsWith("…") ? begun : begun + ".";
   }
 
-  /** Such as {@code 1.2 MB}, with units of 1,024 as PostgreSQL has them. */
+  /** Returns a size such as {@code 1.2 MB}, with units of 1,024 as PostgreSQL has them. */
   public static String bytes(long bytes) {
     if (bytes < 1024) {
       return bytes + " B";
@@ -49,7 +49,7 @@ public final class Phrases {
     return String.format(Locale.ROOT, "%.1f %s", rest, BYTE_UNITS[unit]);
   }
 
-  /** Such as {@code 3 h 12 min}: the two largest units. */
+  /** Returns a duration such as {@code 3 h 12 min}, in the two largest units. */
   public static String duration(long ms) {
     long seconds = ms / 1000;
     long minutes = seconds / 60;

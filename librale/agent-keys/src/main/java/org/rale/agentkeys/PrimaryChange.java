@@ -51,7 +51,7 @@ public record PrimaryChange(
     return !cause.isRoutine() && (from.isEmpty() || !from.equals(to));
   }
 
-  /** Returns whether it is a failover of the last week. */
+  /** Returns whether the change is a failover of the last week. */
   public boolean isRecentFailover(Instant now) {
     return isFailover() && epochMs >= 0 && Age.ofEpochMilli(epochMs, now).isWithin(RECENT);
   }

@@ -2,7 +2,7 @@ package org.rale.agentkeys;
 
 /** How serious a {@link Problem} is. */
 public enum Severity {
-  /** It needs attention. */
+  /** The problem needs attention. */
   WARNING,
   /** Applications cannot write. */
   CRITICAL;

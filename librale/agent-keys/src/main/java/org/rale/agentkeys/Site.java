@@ -115,7 +115,9 @@ public record Site(
     return (state.writes() || state.isDrill()) && required != null;
   }
 
-  /** Returns whether it has been promoted by force, and has yet to choose its first primary. */
+  /**
+   * Returns whether the site has been promoted by force, and has yet to choose its first primary.
+   */
   public boolean isTakingOver() {
     return state.writes() && Position.ZERO.equals(required);
   }

@@ -7,13 +7,13 @@ package org.rale.agentkeys;
 public enum Sorting {
   /** No agent has examined the server's databases yet. */
   UNKNOWN,
-  /** Its libraries have the versions with which the indexes were built. */
+  /** The server's libraries have the versions with which the indexes were built. */
   SOUND,
   /**
-   * It accepts {@link ProblemCode#COLLATION_CHANGED}, or it has that finding while the primary is
-   * not known to be better off. As the primary, it bars no standby.
+   * The server accepts {@link ProblemCode#COLLATION_CHANGED}, or it has that finding while the
+   * primary is not known to be better off. As the primary, it bars no standby.
    */
   TOLERATED,
-  /** It has that finding, and the primary does not. See {@link AgentReport#barred}. */
+  /** The server has that finding, and the primary does not. See {@link AgentReport#barred}. */
   DIFFERENT
 }

@@ -33,7 +33,7 @@ sealed interface AgentRole
     return List.of();
   }
 
-  /** Returns whether it is pausing the poolers for a shutdown that has not begun. */
+  /** Returns whether the role is pausing the poolers for a shutdown that has not begun. */
   default boolean holdsClients() {
     return false;
   }

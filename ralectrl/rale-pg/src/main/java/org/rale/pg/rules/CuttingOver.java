@@ -176,7 +176,10 @@ final class CuttingOver implements AgentRole {
         && eligibility.mayResume(seen, /* uninterrupted= */ true);
   }
 
-  /** That standby is the way back once these data are overwritten (P-15). */
+  /**
+   * Returns whether a standby that could take over has all WAL. That standby is the way back once
+   * the local data are overwritten (P-15).
+   */
   private boolean isWholeOnStandby(Observation seen) {
     ClusterState cluster = seen.cluster();
     return Successors.canReplace(cluster, seen.node())

@@ -94,7 +94,7 @@ final class Freshness {
     long ttlMs = seen.policy().ttlMs();
     // Between two waits, it replays for a moment.
     boolean onTime = standby.delayed() && delayedAt > seen.reportedAt() - ttlMs;
-    // It has not asked for WAL yet, so its lack of a stream means nothing.
+    // The standby has not asked for WAL yet, so its lack of a stream means nothing.
     boolean waits = onTime && !standby.streaming() && seen.cluster().hasPrimary();
     if (isCutOff(seen)
         || (!waits && seen.now() >= followsUntil)

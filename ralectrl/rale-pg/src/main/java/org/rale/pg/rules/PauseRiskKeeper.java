@@ -31,7 +31,7 @@ final class PauseRiskKeeper {
     this.out = out;
   }
 
-  /** Returns whether it has begun a write. */
+  /** Keeps the recorded risks up to date, and returns whether a write has begun. */
   boolean step(Observation seen) {
     Inventory inventory = seen.report().notes().inventory();
     if (inventory.version() == 0 || seen.since(writtenAt) < WRITE_AGAIN_MS) {

@@ -57,7 +57,9 @@ final class Publisher {
   /** A report that has only new positions waits this long, unless another agent needs it. */
   private static final long POSITIONS_MS = 500;
 
-  /** The same at a following site. Nothing waits for its positions while they keep advancing. */
+  /**
+   * The wait at a following site, where nothing depends on the positions while they keep advancing.
+   */
   private static final long FOLLOWING_POSITIONS_MS = 2000;
 
   /** A report takes new settings along only this often, so that their refusal blocks no report. */

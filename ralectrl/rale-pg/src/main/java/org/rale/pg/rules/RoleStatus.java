@@ -34,10 +34,10 @@ public record RoleStatus(
     long lagBytes,
     boolean pendingRestart,
     List<Position> forks) {
-  /** No limit admits it. */
+  /** A lag that no limit admits. */
   public static final long UNKNOWN_LAG = Long.MAX_VALUE;
 
-  /** That of a server to which no client is to be sent. */
+  /** The status of a server to which no client is to be sent. */
   public static final RoleStatus NONE =
       new RoleStatus(
           false, false, false, false, Sync.ASYNCHRONOUS, Position.ZERO, 0, 0, false, List.of());
@@ -45,9 +45,9 @@ public record RoleStatus(
   /** What {@link Key#SYNC} says of a standby. */
   public enum Sync {
     ASYNCHRONOUS,
-    /** It is the only synchronous standby. */
+    /** The server is the only synchronous standby. */
     SYNCHRONOUS,
-    /** It is one of several. */
+    /** The server is one of several synchronous standbys. */
     QUORUM,
     /** The key named it, but the primary may have gone on without it since. */
     UNKNOWN;

@@ -51,7 +51,10 @@ public final class AcknowledgedWal {
             : reachedBy(primary, quorum, AcknowledgedWal::endOfRecords));
   }
 
-  /** Returns the same for a quorum that is about to be named, having flushed the barrier. */
+  /**
+   * Returns the acknowledged end for a quorum that is about to be named, having flushed the
+   * barrier.
+   */
   public static long endAtBarrier(
       Observation seen, Server.Primary primary, Quorum quorum, long barrier) {
     long earlier = recorded(seen) <= flushedBy(primary, quorum) ? recorded(seen) : 0;

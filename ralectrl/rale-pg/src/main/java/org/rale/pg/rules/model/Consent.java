@@ -19,7 +19,7 @@ public sealed interface Consent {
   }
 
   /**
-   * It was given to {@code rale-pg reinit}.
+   * The consent that was given to {@code rale-pg reinit}.
    *
    * @param lock the revision of {@link Key#LAST} when the plan was made
    * @param discards whether the plan said that commits are lost
@@ -34,7 +34,10 @@ public sealed interface Consent {
     }
   }
 
-  /** It was given to a restore or an upgrade, for a clone of the server that has made it. */
+  /**
+   * The consent that was given to a restore or an upgrade, for a clone of the server that has made
+   * it.
+   */
   record ToCutover(String id) implements Consent {
     @Override
     public Job.Clone.Method allows(ClusterState cluster) {

@@ -28,9 +28,11 @@ public record Data(String system, Wal wal, long highestTimeline, Role role, bool
   /** What the data have been since they were last cloned, rewound or found to stream. */
   public enum Role {
     STANDBY,
-    /** An agent promoted them, resumed them, or was about to. */
+    /** An agent promoted or resumed the server, or was about to. */
     PRIMARY,
-    /** They accepted writes without an agent: promoted by hand, or made by initdb or pg_upgrade. */
+    /**
+     * The data accepted writes without an agent: promoted by hand, or made by initdb or pg_upgrade.
+     */
     UNMANAGED,
     /** pg_rewind was interrupted, or the data are being overwritten. Only a clone helps. */
     HALF_REWOUND,

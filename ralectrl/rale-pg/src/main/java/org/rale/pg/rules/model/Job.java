@@ -78,10 +78,11 @@ public sealed interface Job {
       /** The old data stay whole until the copy is complete. */
       BESIDE,
       /**
-       * They are overwritten. The job is refused if they may have commits that the source lacks.
+       * The old data are overwritten. The job is refused if they may have commits that the source
+       * lacks.
        */
       IN_PLACE,
-      /** They are overwritten, whatever commits they have. */
+      /** The old data are overwritten, whatever commits they have. */
       DISCARDING
     }
 

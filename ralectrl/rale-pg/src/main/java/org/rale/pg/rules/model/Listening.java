@@ -27,7 +27,9 @@ public record Listening(List<Gap> gaps, boolean loopbackOnly) {
     TAKEN,
     /** Only a restart is needed. */
     LATE,
-    /** The same, but a restart that followed {@link Command.NoteRebind} has not helped. */
+    /**
+     * Like {@link #LATE}, but a restart that followed {@link Command.NoteRebind} has not helped.
+     */
     STILL_LATE
   }
 }

@@ -51,7 +51,7 @@ public sealed interface Server {
     CLEAN,
     /** A primary crashed or was killed. */
     CRASHED,
-    /** It was in recovery, or the data are a fresh base backup. */
+    /** PostgreSQL was in recovery, or the data are a fresh base backup. */
     IN_RECOVERY
   }
 
@@ -94,12 +94,15 @@ public sealed interface Server {
 
   /** Why PostgreSQL did not answer. */
   enum Cause {
-    /** It starts, or recovers from a crash, and accepts no sessions yet. */
+    /** The server starts, or recovers from a crash, and accepts no sessions yet. */
     STARTING,
     STOPPING,
-    /** Its shutdown is complete, except that WAL segments are still being archived. */
+    /** The shutdown is complete, except that WAL segments are still being archived. */
     ARCHIVING,
-    /** It serves other clients, but refuses the agent, is overloaded, or has a catalog locked. */
+    /**
+     * The server serves other clients, but refuses the agent, is overloaded, or has a catalog
+     * locked.
+     */
     REFUSING,
     /** A query or a connection attempt timed out, or failed with an internal error. */
     SILENT
@@ -185,17 +188,17 @@ public sealed interface Server {
   /** What the startup process of a standby is doing. */
   enum Replay {
     BUSY,
-    /** It waits for recovery_min_apply_delay. */
+    /** Replay waits for recovery_min_apply_delay. */
     DELAYED,
-    /** It has replayed all WAL that it can get, and waits for more. */
+    /** The standby has replayed all WAL that it can get, and waits for more. */
     IDLE,
-    /** It waits for queries that conflict with a record. */
+    /** Replay waits for queries that conflict with a record. */
     BLOCKED,
-    /** It waits for restore_command. */
+    /** Replay waits for restore_command. */
     RESTORING,
-    /** It is paused by {@code pg_wal_replay_pause()}. */
+    /** Replay is paused by {@code pg_wal_replay_pause()}. */
     PAUSED,
-    /** It is paused until a restart, because a setting is lower than on the primary. */
+    /** Replay is paused until a restart, because a setting is lower than on the primary. */
     NEEDS_RESTART
   }
 

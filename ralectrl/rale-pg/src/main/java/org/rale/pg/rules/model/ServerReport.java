@@ -139,7 +139,7 @@ public record ServerReport(
         + "\n";
   }
 
-  /** Returns whether it comes from the site that has the pairing in this form. */
+  /** Returns whether the report comes from the site that has the pairing in this form. */
   public boolean isOf(Pairing sender) {
     return pairing.equals(sender.id()) && first == sender.first();
   }

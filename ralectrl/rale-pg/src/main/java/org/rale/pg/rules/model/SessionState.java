@@ -24,9 +24,9 @@ public record SessionState(
     WORK,
     /** All connection slots of ordinary users have been taken for some seconds. */
     AT_LIMIT,
-    /** Several in a row have failed, in more than one database. */
+    /** Several sessions in a row have failed, in more than one database. */
     FAIL,
-    /** They fail, and the files of the server's shared memory have been deleted. */
+    /** Sessions fail, and the files of the server's shared memory have been deleted. */
     LACK_SHARED_MEMORY
   }
 }

@@ -30,7 +30,7 @@ final class RepairTurn {
     OTHERS_TURN,
     /** No other server is known to have a copy, and none is about to get one. */
     LAST_COPY,
-    /** It is this server's turn, but the store does not show that yet. */
+    /** This server's turn has come, but the store does not show that yet. */
     UNANNOUNCED
   }
 

@@ -93,7 +93,8 @@ public final class StandbyRecovery {
 
   /** Returns synchronous_standby_names for a server that is about to accept writes. */
   public String firstSyncNames(Observation seen) {
-    // It must acknowledge nothing before the store knows which servers have its WAL. Mode off
+    // The server must acknowledge nothing before the store knows which servers have its WAL. Mode
+    // off
     // promises no copy, but the key may still name standbys from before the change of mode.
     boolean alone =
         seen.policy().mode() == Policy.Mode.OFF

@@ -18,13 +18,15 @@ import org.rale.pg.rules.model.SiteReply;
 public record Upstream(
     String name, Address address, long timeline, State state, long tenure, long abandoned) {
   enum State {
-    /** It is not known to accept writes, as during its start or its promotion. */
+    /** The source is not known to accept writes, as during its start or its promotion. */
     NOT_READY,
-    /** It serves clients, but does not answer its agent at the moment. */
+    /** The source serves clients, but does not answer its agent at the moment. */
     BUSY,
-    /** It accepts writes, but the first checkpoint after its promotion may be incomplete. */
+    /**
+     * The source accepts writes, but the first checkpoint after its promotion may be incomplete.
+     */
     PROMOTED,
-    /** It accepts writes, and pg_rewind would find it on its timeline. */
+    /** The source accepts writes, and pg_rewind would find it on its timeline. */
     PRIMARY
   }
 

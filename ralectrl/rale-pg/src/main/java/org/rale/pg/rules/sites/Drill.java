@@ -15,7 +15,7 @@ public final class Drill {
 
   private final Supplier<Site> site;
 
-  /** That of the present or last run of PostgreSQL. */
+  /** The confinement of the present or last run of PostgreSQL. */
   private Confinement confinement;
 
   Drill(Supplier<Site> site, Confinement inherited) {

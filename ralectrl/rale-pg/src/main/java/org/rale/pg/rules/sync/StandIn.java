@@ -84,7 +84,7 @@ final class StandIn {
     }
   }
 
-  /** Returns whether it has worked recently, and no crash has ended it since. */
+  /** Returns whether the stand-in has worked recently, and no crash has ended it since. */
   boolean isPresumedWorking(Observation seen) {
     return flushed != 0
         && attempts == 0
