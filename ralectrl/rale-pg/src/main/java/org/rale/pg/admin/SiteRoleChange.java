@@ -162,10 +162,10 @@ public final class SiteRoleChange implements AutoCloseable {
             deadline = Deadline.in(OBSTACLE);
           }
           // On a busy machine, the first login of a process can take several rounds.
-          boolean passing =
-              refusal.passing() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
+          boolean temporary =
+              refusal.temporary() || (kind == Kind.DEMOTE && isUnanswered(reading.basis()));
           boolean slow = !slowLogins.isOver() && isOnlyThisCommandUnanswered(reading.basis());
-          if (!passing || (deadline.isOver() && !slow)) {
+          if (!temporary || (deadline.isOver() && !slow)) {
             throw refused(refusal);
           } else if (quiet.isOver()) {
             admin.progress("waiting: " + refusal.message());

@@ -77,7 +77,7 @@ final class DrillTest {
             "a server is away that has never followed",
             f -> f.put(FOLLOWERS.replace("pg1,", "")))
         .but(
-            "passing=true, message=pg2 is not known to be ready",
+            "temporary=true, message=pg2 is not known to be ready",
             "a running server has yet to give up its source",
             f -> f.put(FOLLOWERS.replace(",pg2", "")))
         .but(

@@ -20,7 +20,7 @@ final class SiteTrials {
   /** Covers a repair at one site, a promotion, and a clone of each server at the other. */
   private static final long SETTLE_MS = 240_000;
 
-  /** The operator gives a passing obstacle this long before following a hint to use force. */
+  /** The operator gives a temporary obstacle this long before following a hint to use force. */
   private static final long PATIENCE_MS = 30_000;
 
   private static final long SWITCH_MS = 5000;
@@ -150,12 +150,13 @@ final class SiteTrials {
     return command;
   }
 
-  /** Runs a command as rale-pg does: it tries again while the obstacle is a passing one. */
+  /** Runs a command as rale-pg does: it tries again while the obstacle is temporary. */
   void succeed(World site, SiteCommand.Kind kind) {
     long began = world.now();
     SiteCommand command = run(site, kind);
     while (!command.hasSucceeded()) {
-      boolean lasting = command.verdict instanceof SiteSwitch.Refusal refusal && !refusal.passing();
+      boolean lasting =
+          command.verdict instanceof SiteSwitch.Refusal refusal && !refusal.temporary();
       require(!lasting && world.now() - began < PATIENCE_MS, kind + " fails: " + command.verdict);
       world.await(100, () -> false);
       command = run(site, kind);

@@ -56,11 +56,11 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
   public record Unchanged() implements Verdict {}
 
   /**
-   * @param passing whether the obstacle usually ends by itself within seconds
+   * @param temporary whether the obstacle usually ends by itself within seconds
    * @param message a phrase without a final period
    * @param hint a sentence
    */
-  public record Refusal(boolean passing, String message, String hint) implements Verdict {}
+  public record Refusal(boolean temporary, String message, String hint) implements Verdict {}
 
   /** If the conditions of the update do not hold, the command must read and ask again. */
   public record Change(Update update, Risk risk) implements Verdict {}
@@ -446,9 +446,9 @@ public record SiteSwitch(ClusterState cluster, List<SiteReply> replies) {
     return null;
   }
 
-  private static Refusal there(boolean passing, String subject, String predicate) {
+  private static Refusal there(boolean temporary, String subject, String predicate) {
     return new Refusal(
-        passing, "at the other site, " + subject + " " + predicate, "See rale-pg list there.");
+        temporary, "at the other site, " + subject + " " + predicate, "See rale-pg list there.");
   }
 
   /** Whoever promotes a site knows that it may write, even if its servers have just booted. */
