@@ -94,6 +94,15 @@ final class ColdBootTest {
         .evenIf("the key is of a later release", f -> f.put(WARM.replace("=1", "=2")))
         .but(ELECTS, "the pairing has ended", f -> f.site("role=unpaired number=4"))
         .but(ELECTS, "the other site was left behind", f -> f.other("role=writing number=3"))
+        .evenIf("both sites were told to write", f -> split(f, "number=4 both-write=1"))
+        .but(
+            ELECTS,
+            "they were told so before the last promotion",
+            f -> split(f, "number=2 both-write=1"))
+        .but(
+            ELECTS,
+            "a forced promotion has split the sites",
+            f -> split(f, "number=4 both-write=0"))
         .evenIf("the other site has the first number", f -> f.other("role=following number=0"))
         .evenIf("its servers are unknown", f -> f.put("other-site=role=following number=3"))
         .but(ELECTS, "it has never followed", f -> f.put("other-site=role=following number=0"))
@@ -117,6 +126,11 @@ final class ColdBootTest {
         .but("writes primary=null", "the site is superseded", f -> f.other("role=writing number=5"))
         .unless("the site is unconfirmed", f -> f.other("role=following number=3"))
         .tests();
+  }
+
+  private static void split(SiteFixture f, String fields) {
+    f.other("role=writing number=3");
+    f.put("site-split=version=1 " + fields);
   }
 
   private static void boot(SiteFixture f) {

@@ -23,11 +23,15 @@ import org.rale.agentkeys.AgentReport;
 import org.rale.agentkeys.AgentSiteView;
 import org.rale.agentkeys.AgentStatus;
 import org.rale.agentkeys.ChangeCause;
+import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Key;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.Roster;
 import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteState;
+import org.rale.agentkeys.States;
 import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Action;
 import org.rale.pg.rules.model.Confinement;
@@ -176,6 +180,32 @@ final class DrillTest {
             "the store may be wrong about that",
             f -> f.put("site=" + siteText(FOLLOWING), "restored=1"))
         .tests();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"timeline=4, 4", "timeline=6;abandoned=3, 6", "timeline=4;abandoned=7, 7"})
+  void p07EndOfADrillAbandonsEveryTimelineSoFar(String keys, long abandoned) {
+    SiteFixture f = new SiteFixture();
+    f.site(DRILL);
+    f.put(keys.split(";", -1));
+
+    assertThat(keysAfter(command(f).end()).get(Key.ABANDONED).number()).isEqualTo(abandoned);
+  }
+
+  @Test
+  void endOfADrillLetsTheSiteFollowAndRecordsItsLastTimeline() {
+    SiteFixture f = new SiteFixture();
+    f.site(DRILL);
+    f.put("timeline=6");
+
+    Site site = keysAfter(command(f).end()).site();
+
+    assertThat(site.state()).isEqualTo(new SiteState(SiteState.Role.FOLLOWING, 2));
+    assertThat(site.demotedOn()).isEqualTo(6);
+  }
+
+  private static ClusterState keysAfter(SiteSwitch.Verdict verdict) {
+    return States.after(((SiteSwitch.Change) verdict).update());
   }
 
   @TestFactory
