@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,34 @@ final class TransitionsTest {
       }
     }
     assertThat(untested).allSatisfy((subject, rules) -> assertThat(rules).isEmpty());
+  }
+
+  /** An agent's report names these states, and agents and commands of other releases read it. */
+  @Test
+  void reportedStatesKeepTheirNames() throws IOException, ReflectiveOperationException {
+    List<String> reported =
+        List.of("role", "leader", "follower", "cutover", "leaving", "failover", "repair");
+    List<String> names = new ArrayList<>();
+    for (Transitions table : tables()) {
+      if (reported.contains(table.subject())) {
+        Set<String> states = new TreeSet<>();
+        for (Transitions.Rule rule : table.rules()) {
+          states.addAll(sources(rule));
+          states.add(Transitions.nameOf(rule.to()));
+        }
+        names.add(table.subject() + ": " + String.join(" ", states));
+      }
+    }
+    assertThat(names)
+        .containsExactlyInAnyOrder(
+            "cutover: concluding converting deciding pausing stopping waiting",
+            "failover: challenged detached fetching idle",
+            "follower: confirming connecting delayed streaming",
+            "leader: primary promoting releasing reserved starting switching-over",
+            "leaving: archiving awaiting-standby beginning checkpointing exiting pausing stopping",
+            "repair: cloning idle queued rewinding",
+            "role: candidate cutting-over follower following-site joining leader leaving"
+                + " restoring");
   }
 
   @Test
