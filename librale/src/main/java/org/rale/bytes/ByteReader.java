@@ -84,7 +84,7 @@ public final class ByteReader {
   }
 
   /** Reads a 64-bit number that must not be negative, such as a term, a log index or a revision. */
-  public long position() throws MalformedException {
+  public long readPosition() throws MalformedException {
     long value = i64();
     if (value < 0) {
       throw new MalformedException("a negative position " + value);

@@ -113,7 +113,8 @@ record Header(int version, Identity identity, long salt, long sealedEnd) {
         throw ClusterDbException.damaged(
             name, nodeId, 8, "No release wrote format version " + version + ".");
       }
-      return new Header(version, new Identity(in.i64(), owner, in.i64()), in.i64(), in.position());
+      return new Header(
+          version, new Identity(in.i64(), owner, in.i64()), in.i64(), in.readPosition());
     } catch (MalformedException e) {
       throw ClusterDbException.damaged(name, nodeId, 0, "The header holds " + e.getMessage() + ".");
     }

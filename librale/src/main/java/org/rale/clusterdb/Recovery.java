@@ -305,7 +305,7 @@ final class Recovery {
   private boolean endsBatch(int frames) throws MalformedException {
     ByteReader in = reader.content();
     int count = in.i32();
-    commit = in.position();
+    commit = in.readPosition();
     int checksum = in.i32();
     in.finish();
     return count == frames && checksum == (int) chain.getValue();

@@ -155,21 +155,21 @@ public final class ImageReader {
   }
 
   private void readHead(ByteReader reader) throws MalformedException {
-    appliedIndex = reader.position();
-    forgottenThrough = reader.position();
+    appliedIndex = reader.readPosition();
+    forgottenThrough = reader.readPosition();
     rowsLeft = reader.count(Integer.MAX_VALUE);
     sessionsLeft = reader.count(bounds.sessions());
     if (version >= ImageFormat.LEASES_SINCE_VERSION) {
       leasesLeft = reader.count(StoreLimits.MAX_LEASES + StoreLimits.MAX_RESERVED_LEASES);
     }
-    long compacted = version >= ImageFormat.COMPACTED_SINCE_VERSION ? reader.position() : 0;
+    long compacted = version >= ImageFormat.COMPACTED_SINCE_VERSION ? reader.readPosition() : 0;
     check(compacted <= appliedIndex, "a compaction after the applied index");
     store.past().restoreCompacted(compacted);
     if (version >= StoreCodec.LEASE_IDS_FORMAT) {
-      store.table().leases.restoreLastId(reader.position());
+      store.table().leases.restoreLastId(reader.readPosition());
     }
     if (version >= StoreCodec.FORMAT_5) {
-      long revision = reader.position();
+      long revision = reader.readPosition();
       check(compacted <= revision && revision <= appliedIndex, "a table of revision " + revision);
       store.table().raiseRevision(revision);
     }
@@ -192,7 +192,15 @@ public final class ImageReader {
     lastKey = key;
     byte[] value = reader.bytes(store.table().limits().valueBytes()).shared();
     long hash = SipHash.of(key);
-    Row row = new Row(key, hash, value, reader.position(), reader.position(), reader.position(), 0);
+    Row row =
+        new Row(
+            key,
+            hash,
+            value,
+            reader.readPosition(),
+            reader.readPosition(),
+            reader.readPosition(),
+            0);
     checkNumbers(row);
     if (atOnce) {
       restoreWithoutHash(hash, row);
@@ -224,9 +232,9 @@ public final class ImageReader {
     check(sessionsLeft > 0, "an image with more clients than its header declares");
     sessionsLeft--;
     ClientId client = new ClientId(reader.i64(), reader.i64());
-    long forgottenBefore = reader.position();
-    long lastUsed = reader.position();
-    long floor = reader.position();
+    long forgottenBefore = reader.readPosition();
+    long lastUsed = reader.readPosition();
+    long floor = reader.readPosition();
     check(client.high() != 0 || client.low() != 0, "a client with id 0");
     check(lastUse < lastUsed && lastUsed <= appliedIndex, "clients that are not in order");
     lastUse = lastUsed;
@@ -235,7 +243,7 @@ public final class ImageReader {
     int outcomes = reader.count(bounds.sessionOutcomes());
     long last = floor;
     for (int i = 0; i < outcomes; i++) {
-      long sequence = reader.position();
+      long sequence = reader.readPosition();
       check(sequence > last, "outcomes that are not in order");
       last = sequence;
       Outcome outcome = OutcomeCodec.read(reader, version);
@@ -246,8 +254,8 @@ public final class ImageReader {
   }
 
   private void readLease(ByteReader reader) throws MalformedException {
-    long id = reader.position();
-    long packed = reader.position();
+    long id = reader.readPosition();
+    long packed = reader.readPosition();
     Lease continued = mayContinueLease && id == lastLease ? store.table().leases.get(id) : null;
     if (continued == null) {
       beginLease(id, LeaseKind.ttlMs(packed), LeaseKind.of(packed));

@@ -130,22 +130,26 @@ final class OutcomeCodec {
       throw new MalformedException("an outcome of unknown kind " + kind);
     }
     return switch (kind) {
-      case STORED -> new Outcome.Stored(reader.position(), reader.position(), reader.position());
-      case DELETED -> new Outcome.Deleted(reader.bool() ? 1 : 0, reader.position());
-      case MISMATCH -> new Outcome.Mismatch(reader.position());
+      case STORED ->
+          new Outcome.Stored(reader.readPosition(), reader.readPosition(), reader.readPosition());
+      case DELETED -> new Outcome.Deleted(reader.bool() ? 1 : 0, reader.readPosition());
+      case MISMATCH -> new Outcome.Mismatch(reader.readPosition());
       case FORGOTTEN -> new Outcome.Forgotten();
       case TXN_DONE ->
-          new Outcome.Txn(reader.bool(), reader.position(), TxnCodec.readResults(reader));
-      case GRANTED -> new Outcome.LeaseGranted(reader.position(), reader.position());
+          new Outcome.Txn(reader.bool(), reader.readPosition(), TxnCodec.readResults(reader));
+      case GRANTED -> new Outcome.LeaseGranted(reader.readPosition(), reader.readPosition());
       case ENDED ->
           new Outcome.LeaseEnded(
-              reader.position(), reader.count(StoreLimits.MAX_LEASE_KEYS), reader.position());
-      case MISSING -> new Outcome.LeaseMissing(reader.position());
-      case LIMIT -> new Outcome.LeaseLimit(reader.position());
-      case APPLIED -> new Outcome.Applied(reader.position());
+              reader.readPosition(),
+              reader.count(StoreLimits.MAX_LEASE_KEYS),
+              reader.readPosition());
+      case MISSING -> new Outcome.LeaseMissing(reader.readPosition());
+      case LIMIT -> new Outcome.LeaseLimit(reader.readPosition());
+      case APPLIED -> new Outcome.Applied(reader.readPosition());
       case REFUSED -> reason(reader.u8());
-      case UNKNOWN_REVISION -> new Outcome.UnknownRevision(reader.position(), reader.position());
-      case COMPACTED -> new Outcome.Compacted(reader.position());
+      case UNKNOWN_REVISION ->
+          new Outcome.UnknownRevision(reader.readPosition(), reader.readPosition());
+      case COMPACTED -> new Outcome.Compacted(reader.readPosition());
       default -> throw new MalformedException("an outcome of unknown kind " + kind);
     };
   }

@@ -47,21 +47,21 @@ final class PastEntryCodec {
    */
   static PastEntry read(ByteReader in, long appliedIndex) throws MalformedException {
     int kind = in.u8();
-    long until = in.position();
+    long until = in.readPosition();
     Bytes key = in.bytes(StoreLimits.MAX_KEY_BYTES);
     check(until <= appliedIndex, "a past change after the applied index");
     if (kind == GAP) {
-      long since = in.position();
+      long since = in.readPosition();
       Bytes end = in.bytes(KeyRange.MAX_END_BYTES);
       KeyRange range = new KeyRange(key, end.length() == 0 ? null : end);
       check(since <= until && !range.isEmpty(), "an empty gap in the history");
       return new Gap(range, since, until);
     }
     check(kind == OVERWRITTEN || kind == DELETED, "a past change of unknown kind " + kind);
-    long revision = in.position();
-    long created = in.position();
-    long version = in.position();
-    long lease = in.position();
+    long revision = in.readPosition();
+    long created = in.readPosition();
+    long version = in.readPosition();
+    long lease = in.readPosition();
     boolean hasValue = in.bool();
     Bytes value = in.bytes(hasValue ? StoreLimits.MAX_VALUE_BYTES : 0);
     check(key.length() > 0, "a past change without a key");

@@ -125,7 +125,8 @@ final class StepCodec {
             case PUT -> new Step.Put(StoreCodec.readKey(in), in.i64(), readValue(in), in.bool());
             case DELETE -> new Step.Delete(readRange(in), in.bool());
             case READ ->
-                new Step.Read(readRange(in), in.count(StoreLimits.MAX_READ_ROWS), in.position());
+                new Step.Read(
+                    readRange(in), in.count(StoreLimits.MAX_READ_ROWS), in.readPosition());
             case BRANCH -> readBranch(in, depth + 1);
             default -> throw new MalformedException("a step of unknown kind " + kind);
           });

@@ -237,7 +237,7 @@ public final class StoreCodec {
     return switch (kind) {
       case PUT -> new StoreCommand.Put(origin, key, readValue(reader));
       case COMPARE_AND_SET ->
-          new StoreCommand.CompareAndSet(origin, key, reader.position(), readValue(reader));
+          new StoreCommand.CompareAndSet(origin, key, reader.readPosition(), readValue(reader));
       case DELETE -> new StoreCommand.Delete(origin, key);
       default -> throw new MalformedException("a command of unknown kind " + kind);
     };
@@ -247,7 +247,7 @@ public final class StoreCodec {
       throws MalformedException {
     return switch (kind) {
       case NESTED_TXN -> new StoreCommand.NestedTxn(origin, StepCodec.read(reader));
-      case COMPACT -> new StoreCommand.Compact(origin, reader.position());
+      case COMPACT -> new StoreCommand.Compact(origin, reader.readPosition());
       default -> throw new MalformedException("a command of unknown kind " + kind);
     };
   }
@@ -260,13 +260,13 @@ public final class StoreCodec {
     if (origin.isPresent()) {
       throw new MalformedException("a client that skips lease ids");
     }
-    return new StoreCommand.SkipLeaseIds(reader.position());
+    return new StoreCommand.SkipLeaseIds(reader.readPosition());
   }
 
   private static StoreCommand readFifth(int kind, Origin origin, ByteReader reader)
       throws MalformedException {
     return switch (kind) {
-      case ADVANCE -> new StoreCommand.Advance(origin, reader.position());
+      case ADVANCE -> new StoreCommand.Advance(origin, reader.readPosition());
       case NESTED_TXN -> readThird(kind, origin, reader);
       default -> readSecond(kind, origin, reader);
     };
@@ -288,30 +288,30 @@ public final class StoreCodec {
     return switch (kind) {
       case PUT -> {
         Bytes key = readKey(reader);
-        long lease = reader.position();
+        long lease = reader.readPosition();
         yield new StoreCommand.Put(origin, key, readValue(reader), lease);
       }
       case COMPARE_AND_SET -> {
         Bytes key = readKey(reader);
-        long expected = reader.position();
-        long lease = reader.position();
+        long expected = reader.readPosition();
+        long lease = reader.readPosition();
         yield new StoreCommand.CompareAndSet(origin, key, expected, readValue(reader), lease);
       }
       case TXN -> TxnCodec.read(origin, reader);
       case GRANT -> {
-        long packed = reader.position();
+        long packed = reader.readPosition();
         long ttlMs = LeaseKind.ttlMs(packed);
         if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
           throw new MalformedException("a lease of " + ttlMs + " ms");
         }
         yield new StoreCommand.LeaseGrant(origin, ttlMs, LeaseKind.of(packed));
       }
-      case REVOKE -> new StoreCommand.LeaseRevoke(origin, reader.position());
+      case REVOKE -> new StoreCommand.LeaseRevoke(origin, reader.readPosition());
       case EXPIRE -> {
         if (origin.isPresent()) {
           throw new MalformedException("a client that lets a lease expire");
         }
-        yield new StoreCommand.LeaseExpire(reader.position());
+        yield new StoreCommand.LeaseExpire(reader.readPosition());
       }
       default -> throw new MalformedException("a command of unknown kind " + kind);
     };
@@ -374,10 +374,10 @@ public final class StoreCodec {
         new Origin(
             reader.i64(),
             reader.i64(),
-            reader.position(),
-            reader.position(),
+            reader.readPosition(),
+            reader.readPosition(),
             reader.bool(),
-            reader.position());
+            reader.readPosition());
     if (!origin.isPresent()) {
       throw new MalformedException("an origin with client id 0");
     }

@@ -95,7 +95,7 @@ final class TxnCodec {
           key,
           TARGETS.get(target),
           RELATIONS.get(relation),
-          ofValue ? 0 : in.position(),
+          ofValue ? 0 : in.readPosition(),
           ofValue ? in.bytes(StoreLimits.MAX_VALUE_BYTES) : Bytes.EMPTY);
     } catch (IllegalArgumentException e) {
       throw new MalformedException(String.valueOf(e.getMessage()));
@@ -111,7 +111,7 @@ final class TxnCodec {
       ops.add(
           switch (kind) {
             case PUT -> {
-              long lease = in.position();
+              long lease = in.readPosition();
               yield new TxnOp.Put(key, in.bytes(StoreLimits.MAX_VALUE_BYTES), lease);
             }
             case DELETE -> new TxnOp.Delete(key);
@@ -144,9 +144,10 @@ final class TxnCodec {
       int kind = in.u8();
       results.add(
           switch (kind) {
-            case PUT -> new TxnResult.Stored(in.position(), in.position());
+            case PUT -> new TxnResult.Stored(in.readPosition(), in.readPosition());
             case DELETE -> TxnResult.Deleted.of(in.bool() ? 1 : 0);
-            case GET -> new TxnResult.Got(in.position(), in.position(), in.position(), null);
+            case GET ->
+                new TxnResult.Got(in.readPosition(), in.readPosition(), in.readPosition(), null);
             default -> throw new MalformedException("a result of unknown kind " + kind);
           });
     }

@@ -45,7 +45,7 @@ public record CompletedMove(int nodeId, long incarnation, long index, Location t
     for (int left = in.count(MAX_LISTED); left > 0; left--) {
       moves.add(
           new CompletedMove(
-              IdentityCodec.nodeId(in), in.i64(), in.position(), LocationsCodec.location(in)));
+              IdentityCodec.nodeId(in), in.i64(), in.readPosition(), LocationsCodec.location(in)));
     }
     return moves;
   }

@@ -93,9 +93,9 @@ public final class DatagramCodec {
             IdentityCodec.read(in),
             IdentityCodec.process(in),
             IdentityCodec.nodeId(in),
-            in.position(),
+            in.readPosition(),
             in.bool(),
-            new Stamps(in.position(), in.position(), in.count(Stamps.MAX_HELD)),
+            new Stamps(in.readPosition(), in.readPosition(), in.count(Stamps.MAX_HELD)),
             MessageCodec.read(in));
     in.finish();
     if (!carries(datagram.message())) {

@@ -96,8 +96,8 @@ public final class EntryCodec {
 
   public static Entry readEntry(ByteReader in) throws MalformedException {
     checkVersion(in, "a log entry");
-    long index = in.position();
-    long term = in.position();
+    long index = in.readPosition();
+    long term = in.readPosition();
     if (index < 1 || term < 1) {
       throw new MalformedException("a log entry of index " + index + " and term " + term);
     }
@@ -146,7 +146,7 @@ public final class EntryCodec {
 
   public static HardState readHardState(ByteReader in) throws MalformedException {
     checkVersion(in, "a term and vote");
-    return new HardState(in.position(), in.count(Limits.MAX_NODE_ID));
+    return new HardState(in.readPosition(), in.count(Limits.MAX_NODE_ID));
   }
 
   public static void writeSnapshotMeta(ByteWriter out, SnapshotMeta meta) {
@@ -159,7 +159,7 @@ public final class EntryCodec {
 
   public static SnapshotMeta readSnapshotMeta(ByteReader in) throws MalformedException {
     checkVersion(in, "a snapshot position");
-    return new SnapshotMeta(in.position(), in.position(), readMembership(in));
+    return new SnapshotMeta(in.readPosition(), in.readPosition(), readMembership(in));
   }
 
   private static void writeMember(ByteWriter out, Member member) {

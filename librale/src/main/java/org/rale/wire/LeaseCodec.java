@@ -78,14 +78,20 @@ final class LeaseCodec {
 
   static LeaseMessage read(ByteReader in) throws MalformedException {
     int kind = in.u8();
-    long term = in.position();
+    long term = in.readPosition();
     return switch (kind) {
-      case RENEWED -> new Renewed(term, in.position(), readLeases(in));
-      case NOTED -> new Noted(term, in.position());
-      case SUMMARY -> new Summary(term, in.position(), in.position(), readRenewals(term, in));
+      case RENEWED -> new Renewed(term, in.readPosition(), readLeases(in));
+      case NOTED -> new Noted(term, in.readPosition());
+      case SUMMARY ->
+          new Summary(term, in.readPosition(), in.readPosition(), readRenewals(term, in));
       case QUERY -> new Query(term);
       case REPORT ->
-          new Report(term, in.position(), in.position(), in.position(), readRenewals(term, in));
+          new Report(
+              term,
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition(),
+              readRenewals(term, in));
       default -> throw new MalformedException("a message about leases of unknown kind " + kind);
     };
   }
@@ -94,7 +100,7 @@ final class LeaseCodec {
     int count = in.count(in.remaining() / Long.BYTES);
     List<Long> leases = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      leases.add(in.position());
+      leases.add(in.readPosition());
     }
     return leases;
   }
@@ -103,7 +109,8 @@ final class LeaseCodec {
     int count = in.count(in.remaining() / RENEWAL_BYTES);
     List<Renewal> renewals = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      Renewal renewal = new Renewal(in.position(), in.position(), in.position(), readAgeMs(in));
+      Renewal renewal =
+          new Renewal(in.readPosition(), in.readPosition(), in.readPosition(), readAgeMs(in));
       if (renewal.term() > term) {
         // It would outrank every real renewal of its lease (S-17).
         throw new MalformedException(

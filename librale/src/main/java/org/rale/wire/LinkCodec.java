@@ -130,9 +130,10 @@ public final class LinkCodec {
           case FORWARD_REPLY -> new ForwardReply(in.i64(), ResponseCodec.read(in));
           case FORWARD_LOST -> new ForwardLost(in.i64());
           case LEASES -> new Leases(LeaseCodec.read(in));
-          case STATE_DIGEST -> new StateDigest(in.position(), in.i64());
+          case STATE_DIGEST -> new StateDigest(in.readPosition(), in.i64());
           case KEEP_ALIVE -> new KeepAlive(in.bool());
-          case MEMBERS -> new Members(in.position(), in.position(), EntryCodec.readMembership(in));
+          case MEMBERS ->
+              new Members(in.readPosition(), in.readPosition(), EntryCodec.readMembership(in));
           case CAPACITIES -> readCapacities(in);
           case LOCATIONS -> LocationsCodec.read(in);
           case MOVES -> readMoves(in);
@@ -160,7 +161,7 @@ public final class LinkCodec {
   }
 
   private static Moves readMoves(ByteReader in) throws MalformedException {
-    return new Moves(in.position(), in.bool(), CompletedMove.readAll(in));
+    return new Moves(in.readPosition(), in.bool(), CompletedMove.readAll(in));
   }
 
   private static Capacities readCapacities(ByteReader in) throws MalformedException {
@@ -168,7 +169,11 @@ public final class LinkCodec {
     for (int left = in.count(Capacities.MAX_NODES); left > 0; left--) {
       nodes.add(
           new Capacity(
-              in.count(Integer.MAX_VALUE), in.i64(), in.position(), in.position(), in.position()));
+              in.count(Integer.MAX_VALUE),
+              in.i64(),
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition()));
     }
     return new Capacities(nodes);
   }
@@ -180,6 +185,6 @@ public final class LinkCodec {
       throw new MalformedException("a connection has the number " + connection);
     }
     return new Forward(
-        id, connection, in.position(), in.count(Integer.MAX_VALUE), RequestCodec.read(in));
+        id, connection, in.readPosition(), in.count(Integer.MAX_VALUE), RequestCodec.read(in));
   }
 }

@@ -37,15 +37,15 @@ public record LogSummary(long index, long keys, NavigableMap<Long, Long> terms) 
   }
 
   static LogSummary read(ByteReader in) throws MalformedException {
-    long index = in.position();
-    long keys = in.position();
+    long index = in.readPosition();
+    long keys = in.readPosition();
     NavigableMap<Long, Long> terms = new TreeMap<>();
     for (int left = in.count(MAX_TERMS); left > 0; left--) {
-      long first = in.position();
+      long first = in.readPosition();
       if (terms.ceilingKey(first) != null) {
         throw new MalformedException("terms that are out of order");
       }
-      terms.put(first, in.position());
+      terms.put(first, in.readPosition());
     }
     return new LogSummary(index, keys, terms);
   }

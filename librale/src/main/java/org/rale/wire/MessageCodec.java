@@ -107,25 +107,27 @@ final class MessageCodec {
 
   static Message read(ByteReader in) throws MalformedException {
     int kind = in.u8();
-    long term = in.position();
+    long term = in.readPosition();
     return switch (kind) {
       case PRE_VOTE_REQUEST ->
-          new PreVoteRequest(term, in.position(), in.position(), in.position());
-      case PRE_VOTE_RESPONSE -> new PreVoteResponse(term, in.position(), DENIALS.read(in));
-      case VOTE_REQUEST -> new VoteRequest(term, in.position(), in.position(), in.bool(), in.i64());
+          new PreVoteRequest(term, in.readPosition(), in.readPosition(), in.readPosition());
+      case PRE_VOTE_RESPONSE -> new PreVoteResponse(term, in.readPosition(), DENIALS.read(in));
+      case VOTE_REQUEST ->
+          new VoteRequest(term, in.readPosition(), in.readPosition(), in.bool(), in.i64());
       case VOTE_RESPONSE -> new VoteResponse(term, DENIALS.read(in), in.i64());
-      case HEARTBEAT -> new Heartbeat(term, in.position(), in.position(), in.position());
-      case HEARTBEAT_RESPONSE -> new HeartbeatResponse(term, in.position(), readLoss(in));
+      case HEARTBEAT ->
+          new Heartbeat(term, in.readPosition(), in.readPosition(), in.readPosition());
+      case HEARTBEAT_RESPONSE -> new HeartbeatResponse(term, in.readPosition(), readLoss(in));
       case APPEND_REQUEST -> readAppend(term, in);
       case APPEND_RESPONSE ->
           new AppendResponse(
               term,
-              in.position(),
+              in.readPosition(),
               in.bool(),
-              in.position(),
-              in.position(),
-              in.position(),
-              in.position());
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition());
       case SNAPSHOT_PIECE ->
           new SnapshotPiece(
               term,
@@ -135,7 +137,7 @@ final class MessageCodec {
               in.i64(),
               in.bytes(LinkCodec.MAX_PAYLOAD_BYTES));
       case SNAPSHOT_RESPONSE ->
-          new SnapshotResponse(term, in.position(), in.count(Integer.MAX_VALUE), in.bool());
+          new SnapshotResponse(term, in.readPosition(), in.count(Integer.MAX_VALUE), in.bool());
       case TIMEOUT_NOW -> new TimeoutNow(term);
       case READ_INDEX_REQUEST -> new ReadIndexRequest(term, in.i64());
       case READ_INDEX_RESPONSE -> new ReadIndexResponse(term, in.i64(), readIndex(in));
@@ -165,10 +167,10 @@ final class MessageCodec {
    * no term above the sender's.
    */
   private static AppendRequest readAppend(long term, ByteReader in) throws MalformedException {
-    long sequence = in.position();
-    long prevIndex = in.position();
-    long prevTerm = in.position();
-    long commit = in.position();
+    long sequence = in.readPosition();
+    long prevIndex = in.readPosition();
+    long prevTerm = in.readPosition();
+    long commit = in.readPosition();
     int count = in.count(in.remaining() / MIN_ENTRY_BYTES);
     List<Entry> entries = new ArrayList<>(count);
     long lastTerm = prevTerm;

@@ -86,8 +86,8 @@ final class RequestCodec {
       case REMOVE_INCARNATION -> new Request.Remove(IdentityCodec.nodeId(in), incarnation(in));
       case TRANSFER -> new Request.Transfer(in.count(Limits.MAX_NODE_ID));
       case STOP -> new Request.Stop();
-      case LEASE_KEEP_ALIVE -> new Request.LeaseKeepAlive(in.position());
-      case LEASE_TIME -> new Request.LeaseTime(in.position());
+      case LEASE_KEEP_ALIVE -> new Request.LeaseKeepAlive(in.readPosition());
+      case LEASE_TIME -> new Request.LeaseTime(in.readPosition());
       default -> throw new MalformedException("a request of unknown kind " + kind);
     };
   }

@@ -138,9 +138,12 @@ final class ResponseCodec {
       case STOPPING -> new Response.Stopping();
       case VALUE ->
           new Response.Value(
-              in.bytes(Limits.MAX_VALUE_BYTES), in.position(), in.position(), in.position());
-      case STORED -> new Response.Stored(in.position(), in.position(), in.position());
-      case DELETED -> new Response.Deleted(in.count(1), in.position());
+              in.bytes(Limits.MAX_VALUE_BYTES),
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition());
+      case STORED -> new Response.Stored(in.readPosition(), in.readPosition(), in.readPosition());
+      case DELETED -> new Response.Deleted(in.count(1), in.readPosition());
       case KEY_LIST -> readKeys(in);
       case ADDED -> new Response.Added(IdentityCodec.nodeId(in), in.bool(), in.bool());
       case REMOVED -> new Response.Removed(IdentityCodec.nodeId(in));
@@ -153,20 +156,20 @@ final class ResponseCodec {
               WireText.read(in),
               WireText.readOptional(in),
               WireText.readOptional(in),
-              in.position());
-      case TXN -> new Response.Txn(in.bool(), in.position(), TxnResults.read(in));
-      case LEASE_GRANTED -> new Response.LeaseGranted(in.position(), in.position());
-      case LEASE_KEPT -> new Response.LeaseKept(in.position(), in.position());
+              in.readPosition());
+      case TXN -> new Response.Txn(in.bool(), in.readPosition(), TxnResults.read(in));
+      case LEASE_GRANTED -> new Response.LeaseGranted(in.readPosition(), in.readPosition());
+      case LEASE_KEPT -> new Response.LeaseKept(in.readPosition(), in.readPosition());
       case LEASE_REVOKED ->
           new Response.LeaseRevoked(
-              in.position(), in.count(StoreLimits.MAX_LEASE_KEYS), in.position());
-      case NESTED_TXN -> new Response.NestedTxn(in.position(), StepResults.read(in));
-      case COMPACTED -> new Response.Compacted(in.position());
+              in.readPosition(), in.count(StoreLimits.MAX_LEASE_KEYS), in.readPosition());
+      case NESTED_TXN -> new Response.NestedTxn(in.readPosition(), StepResults.read(in));
+      case COMPACTED -> new Response.Compacted(in.readPosition());
       case LEASE_TIME ->
           new Response.LeaseTime(
-              in.position(),
-              in.position(),
-              in.position(),
+              in.readPosition(),
+              in.readPosition(),
+              in.readPosition(),
               readKeys(in, StoreLimits.MAX_LEASE_KEYS));
       default -> throw new MalformedException("a response of unknown kind " + kind);
     };

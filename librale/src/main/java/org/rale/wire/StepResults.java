@@ -88,10 +88,10 @@ final class StepResults {
               in.bytes(Limits.MAX_KEY_BYTES),
               new Item(
                   in.bytes(Limits.MAX_VALUE_BYTES),
-                  in.position(),
-                  in.position(),
-                  in.position(),
-                  in.position())));
+                  in.readPosition(),
+                  in.readPosition(),
+                  in.readPosition(),
+                  in.readPosition())));
     }
     return items;
   }

@@ -45,9 +45,11 @@ final class TxnResults {
       int kind = in.u8();
       results.add(
           switch (kind) {
-            case STORED -> new TxnResult.Stored(in.position(), in.position());
+            case STORED -> new TxnResult.Stored(in.readPosition(), in.readPosition());
             case DELETED -> new TxnResult.Deleted(in.bool() ? 1 : 0);
-            case GOT -> new TxnResult.Got(in.position(), in.position(), in.position(), value(in));
+            case GOT ->
+                new TxnResult.Got(
+                    in.readPosition(), in.readPosition(), in.readPosition(), value(in));
             default -> throw new MalformedException("a result of unknown kind " + kind);
           });
     }
