@@ -132,12 +132,28 @@ final class RequestMeter {
     count.increment();
   }
 
-  /** Whether the failure is the cluster's, rather than the client's. */
+  /** Returns whether the failure is the cluster's, rather than the client's. */
   private static boolean isOfCluster(ErrorCode code) {
     return switch (code) {
       case NO_LEADER, TIMEOUT, UNKNOWN_OUTCOME, OVERLOADED, SHUTTING_DOWN, NOT_MEMBER, INTERNAL ->
           true;
-      default -> false;
+      case BAD_REQUEST,
+          UNKNOWN_COMMAND,
+          KEY_NOT_FOUND,
+          KEY_TOO_LONG,
+          VALUE_TOO_LARGE,
+          LINE_TOO_LONG,
+          REVISION_MISMATCH,
+          MEMBERSHIP_REFUSED,
+          NODE_UNREACHABLE,
+          FORBIDDEN,
+          STORE_FULL,
+          LEASE_NOT_FOUND,
+          LEASE_LIMIT,
+          NOT_SUPPORTED,
+          REVISION_TOO_OLD,
+          REVISION_IN_FUTURE ->
+          false;
     };
   }
 

@@ -294,7 +294,7 @@ public final class RequestRouter {
         watches.drop(operation);
         keyWatches.drop(operation);
       }
-      default -> {}
+      case WAITING, ASKED, HELD, WORKING, DONE -> {}
     }
   }
 

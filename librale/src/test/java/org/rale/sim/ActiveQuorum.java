@@ -143,10 +143,23 @@ final class ActiveQuorum {
   }
 
   private static boolean isAnswer(PeerMessage message) {
-    return message instanceof PeerMessage.Raft raft
-        && (raft.message() instanceof Message.AppendResponse
-            || raft.message() instanceof Message.SnapshotResponse
-            || raft.message() instanceof Message.Syncing);
+    return message instanceof PeerMessage.Raft(Message raft)
+        && switch (raft) {
+          case Message.AppendResponse _, Message.SnapshotResponse _, Message.Syncing _ -> true;
+          case Message.PreVoteRequest _,
+              Message.PreVoteResponse _,
+              Message.VoteRequest _,
+              Message.VoteResponse _,
+              Message.AppendRequest _,
+              Message.Heartbeat _,
+              Message.HeartbeatResponse _,
+              Message.SnapshotPiece _,
+              Message.ReadIndexRequest _,
+              Message.ReadIndexResponse _,
+              Message.Paused _,
+              Message.TimeoutNow _ ->
+              false;
+        };
   }
 
   private boolean mayProve(NodeProcess leader, int voter) {

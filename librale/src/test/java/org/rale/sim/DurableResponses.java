@@ -16,17 +16,30 @@ final class DurableResponses {
     Message message = raft.message();
     ExpectedLog disk = from.expectedLog();
     HardState state = disk.durableHardState();
-    if (message instanceof Message.VoteResponse vote) {
-      require(keeps(state, vote.term(), vote.granted() ? to : state.votedFor()), from, message);
-    } else if (message instanceof Message.VoteRequest vote) {
-      require(keeps(state, vote.term(), from.id()), from, message);
-    } else if (message instanceof Message.AppendResponse answer) {
-      long durable = Math.max(disk.durable(), disk.durableSnapshot());
-      // Entries from an earlier term's leader may be truncated by the time their sync completes.
-      // The response is then no different from one that the network delayed.
-      long once = disk.onceDurable(answer.term());
-      boolean held = !answer.accepted() || answer.index() <= Math.max(durable, once);
-      require(held && keeps(state, answer.term(), state.votedFor()), from, message);
+    switch (message) {
+      case Message.VoteResponse vote ->
+          require(keeps(state, vote.term(), vote.granted() ? to : state.votedFor()), from, message);
+      case Message.VoteRequest vote -> require(keeps(state, vote.term(), from.id()), from, message);
+      case Message.AppendResponse answer -> {
+        long durable = Math.max(disk.durable(), disk.durableSnapshot());
+        // Entries from an earlier term's leader may be truncated by the time their sync completes.
+        // The response is then no different from one that the network delayed.
+        long once = disk.onceDurable(answer.term());
+        boolean held = !answer.accepted() || answer.index() <= Math.max(durable, once);
+        require(held && keeps(state, answer.term(), state.votedFor()), from, message);
+      }
+      case Message.PreVoteRequest _,
+          Message.PreVoteResponse _,
+          Message.AppendRequest _,
+          Message.Heartbeat _,
+          Message.HeartbeatResponse _,
+          Message.SnapshotPiece _,
+          Message.SnapshotResponse _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _,
+          Message.Syncing _,
+          Message.Paused _,
+          Message.TimeoutNow _ -> {}
     }
   }
 

@@ -102,27 +102,29 @@ final class ExpectedLog {
   }
 
   void ordered(DiskTask task) {
-    if (task instanceof DiskTask.Write write) {
-      take(write.batch());
-    } else if (task instanceof DiskTask.Join join) {
-      take(join.batch());
-    } else if (task instanceof DiskTask.Install install) {
-      coverage.saw(CoveragePoint.SNAPSHOT_INSTALLED);
-      entries.clear();
-      memberships.clear();
-      hardState = install.hardState();
-      snapshotMeta = install.meta();
-      snapshotIndex = install.meta().index();
-      last = snapshotIndex;
-      durable = Math.min(durable, last);
-      freshFrom = Long.MAX_VALUE;
-      snapshotsUnderWay.put(task.sequence(), snapshotIndex);
+    switch (task) {
+      case DiskTask.Write write -> take(write.batch());
+      case DiskTask.Join join -> take(join.batch());
+      case DiskTask.Install install -> {
+        coverage.saw(CoveragePoint.SNAPSHOT_INSTALLED);
+        entries.clear();
+        memberships.clear();
+        hardState = install.hardState();
+        snapshotMeta = install.meta();
+        snapshotIndex = install.meta().index();
+        last = snapshotIndex;
+        durable = Math.min(durable, last);
+        freshFrom = Long.MAX_VALUE;
+        snapshotsUnderWay.put(task.sequence(), snapshotIndex);
+      }
+      case DiskTask.Compact compact -> {
+        coverage.saw(CoveragePoint.COMPACTION);
+        snapshotMeta = compact.meta();
+        snapshotsUnderWay.put(task.sequence(), compact.meta().index());
+      }
+      case DiskTask.MarkContested _, DiskTask.StoreMoves _, DiskTask.Dissolve _ -> {}
     }
-    if (task instanceof DiskTask.Compact compact) {
-      coverage.saw(CoveragePoint.COMPACTION);
-      snapshotMeta = compact.meta();
-      snapshotsUnderWay.put(task.sequence(), compact.meta().index());
-    } else {
+    if (!(task instanceof DiskTask.Compact)) {
       underWay.add(new Mark(task.sequence(), last, last, hardState));
     }
   }

@@ -319,7 +319,7 @@ final class AddVoter implements MembershipTask {
         beginWithdrawal();
       }
       case WITHDRAW -> addAgain = false;
-      default ->
+      case PROMOTE, OVER ->
           end(Failures.unknownOutcome(operation.request(), "no majority confirmed it in time"));
     }
   }

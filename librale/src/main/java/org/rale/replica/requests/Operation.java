@@ -10,29 +10,31 @@ import org.rale.request.Response;
 public final class Operation {
   /** What the request waits for. */
   public enum Phase {
-    /** It is parked until there is a leader, or until its retry delay has passed. */
+    /** The request is parked until there is a leader, or until its retry delay has passed. */
     WAITING,
     /**
-     * Raft was asked to append it, or for a read index, and has not answered. It may be in the log
-     * already.
+     * Raft was asked to append the request, or for a read index, and has not answered. The request
+     * may be in the log already.
      */
     ASKED,
-    /** It is in this leader's log at {@link #index}, and waits to be applied. */
+    /** The request is in this leader's log at {@link #index}, and waits to be applied. */
     APPENDED,
     /**
-     * It is held until earlier requests of its connection let it begin, see {@link
-     * ConnectionQueue}.
+     * Earlier requests of the connection don't let this one begin yet; see {@link ConnectionQueue}.
      */
     HELD,
-    /** It waits in {@link RequestForwarder} until the leader has answered some earlier requests. */
+    /**
+     * The request waits in {@link RequestForwarder} until the leader has answered some earlier
+     * ones.
+     */
     TO_FORWARD,
-    /** It was sent to the leader. */
+    /** The request was sent to the leader. */
     FORWARDED,
-    /** It is a read that has its read index, and is answered when {@link #index} is applied. */
+    /** The read has its read index, and is answered when {@link #index} is applied. */
     READABLE,
-    /** It waits for another leader, or for a change of its keys after {@link #index}. */
+    /** The request waits for another leader, or for a change of its keys after {@link #index}. */
     WATCHING,
-    /** The membership code works on it: {@code MembershipCoordinator} or {@code Bootstrap}. */
+    /** {@code MembershipCoordinator} or {@code Bootstrap} works on the request. */
     WORKING,
     DONE
   }
@@ -281,13 +283,43 @@ public final class Operation {
     lastUncertain = maybeAppended;
     if (maybeAppended) {
       uncertain = true;
-      if (request instanceof Request.Change change) {
-        StoreCommand command = change.command();
-        request = change.with(command.withOrigin(command.origin().asRetry()));
-      } else if (request instanceof Request.Remove remove && remove.incarnation() == 0) {
-        request = new Request.Remove(remove.id(), meantIncarnation);
-      }
+      request = asRetry();
     }
+  }
+
+  /**
+   * Returns the request in the form that is safe to send after an attempt that may have taken
+   * effect.
+   */
+  private Request asRetry() {
+    return switch (request) {
+      case Request.Change change -> {
+        StoreCommand command = change.command();
+        yield change.with(command.withOrigin(command.origin().asRetry()));
+      }
+      case Request.Remove(int nodeId, long incarnation) ->
+          incarnation == 0 ? new Request.Remove(nodeId, meantIncarnation) : request;
+      case Request.Add _,
+          Request.Move _,
+          Request.Transfer _,
+          Request.Get _,
+          Request.Read _,
+          Request.Keys _,
+          Request.Leases _,
+          Request.LeaseKeepAlive _,
+          Request.LeaseTime _,
+          Request.Watch _,
+          Request.Wait _,
+          Request.WatchLeader _,
+          Request.Backup _,
+          Request.BackupPiece _,
+          Request.Ping _,
+          Request.Status _,
+          Request.ListNodes _,
+          Request.Probe _,
+          Request.Stop _ ->
+          request;
+    };
   }
 
   void done() {

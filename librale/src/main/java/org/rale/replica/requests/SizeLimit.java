@@ -266,8 +266,10 @@ public final class SizeLimit {
   private Growth growth(List<TxnOp> steps, boolean lookUp) {
     Growth sum = Growth.NONE;
     for (TxnOp step : steps) {
-      if (step instanceof TxnOp.Put put) {
-        sum = sum.plus(growth(put.key(), put.value(), put.lease(), lookUp));
+      switch (step) {
+        case TxnOp.Put(Bytes key, Bytes value, long lease) ->
+            sum = sum.plus(growth(key, value, lease, lookUp));
+        case TxnOp.Delete _, TxnOp.Get _ -> {}
       }
     }
     return sum;
