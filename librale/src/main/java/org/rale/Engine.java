@@ -392,7 +392,7 @@ final class Engine {
             LOG.error("node {} is stopping although its disk does not respond", nodeId);
           }
           return ended;
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
           interrupted = true;
         }
       }

@@ -57,7 +57,7 @@ public record HeapBudget(long heapBytes) {
 
   /** The limit for requests that wait for a turn, and for entries that no majority has yet. */
   long queueBytes() {
-    return clamp(2 * MIB + heapBytes / 64, 3 * MIB, 64 * MIB);
+    return Math.clamp(2 * MIB + heapBytes / 64, 3 * MIB, 64 * MIB);
   }
 
   /**
@@ -75,7 +75,7 @@ public record HeapBudget(long heapBytes) {
 
   /** The limit for applied entries that stay in memory for peers that lag. */
   long trailingLogBytes() {
-    return clamp(heapBytes / 256, MIB, 32 * MIB);
+    return Math.clamp(heapBytes / 256, MIB, 32 * MIB);
   }
 
   /**
@@ -132,7 +132,7 @@ public record HeapBudget(long heapBytes) {
 
   /** Returns the limits for reading a cluster.db or a backup before the node starts. */
   public Opening opening() {
-    return new Opening(0, openingBytes(), historyLimits(), (done, size) -> {});
+    return new Opening(0, openingBytes(), historyLimits(), (_, _) -> {});
   }
 
   /**
@@ -158,9 +158,5 @@ public record HeapBudget(long heapBytes) {
     // A follower stops early enough to start again with the entries that it has taken.
     long ceiling = Math.max(2 * tableBytes(), workingBytes() - 2 * queueBytes());
     return new HeapLimits(heapBytes, tableBytes(), queueBytes(), ceiling);
-  }
-
-  private static long clamp(long value, long min, long max) {
-    return Math.max(min, Math.min(max, value));
   }
 }

@@ -85,7 +85,7 @@ public final class Rale implements AutoCloseable {
    */
   public static Rale init(RaleConfig config, Transport transport)
       throws IOException, ClusterDbException {
-    return init(config, transport, (done, size) -> {});
+    return init(config, transport, (_, _) -> {});
   }
 
   /**
@@ -364,7 +364,7 @@ public final class Rale implements AutoCloseable {
           engine.await();
         }
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       // If end() throws, only the status can tell the caller of the interrupt.
       Thread.currentThread().interrupt();
       cutShort = true;
@@ -437,7 +437,7 @@ public final class Rale implements AutoCloseable {
     }
     try {
       storage.close();
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The descriptors may be as stale as the file's. The data must be saved all the same.
     }
     Salvage salvage = engine.ask(Replica::salvage);

@@ -22,7 +22,7 @@ final class SalvagePause implements Salvage.Pause {
     try {
       Thread.sleep(1000);
       return true;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

@@ -27,12 +27,12 @@ final class Uninterrupted {
           Work<T, E> ended = attempt(work);
           forCaller.add(() -> outcome.complete(ended));
         };
-    new Thread(task, threadName).start();
+    Thread.ofPlatform().name(threadName).start(task);
     boolean interrupted = false;
     while (!outcome.isDone()) {
       try {
         forCaller.take().run();
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         interrupted = true;
       }
     }

@@ -116,7 +116,7 @@ public final class ByteReader {
               .toString();
       position += length;
       return text;
-    } catch (CharacterCodingException e) {
+    } catch (CharacterCodingException _) {
       throw new MalformedException("text that is not UTF-8");
     }
   }

@@ -88,7 +88,7 @@ final class Appender {
    */
   private void fill(Batch batch) throws IOException {
     long start = writer.position();
-    long first = batch.entries().isEmpty() ? Long.MAX_VALUE : batch.entries().get(0).index();
+    long first = batch.entries().isEmpty() ? Long.MAX_VALUE : batch.entries().getFirst().index();
     long[] replaced = positions.from(first);
     try {
       append(writer, positions, batch);
@@ -121,7 +121,7 @@ final class Appender {
     }
     try {
       growTo(Layout.grownSize(end));
-    } catch (ResourceExhaustedException e) {
+    } catch (ResourceExhaustedException _) {
       growToFit(end);
     }
   }

@@ -64,7 +64,7 @@ final class BackupTarget implements Storage {
   private static boolean lock(FileChannel channel) throws IOException {
     try {
       return channel.tryLock() != null;
-    } catch (OverlappingFileLockException e) {
+    } catch (OverlappingFileLockException _) {
       return false;
     }
   }

@@ -248,7 +248,7 @@ public final class ClusterDb implements Closeable {
     if (compaction != null && entries.isEmpty()) {
       compaction.batchWritten(bytes() - start);
     } else if (compaction != null) {
-      compaction.batchWritten(entries.get(0).index(), bytes() - start);
+      compaction.batchWritten(entries.getFirst().index(), bytes() - start);
     }
   }
 

@@ -37,13 +37,13 @@ final class EntryPositions {
 
   /** Returns the positions of the entries from this index on. There may be none. */
   long[] from(long index) {
-    int at = (int) Math.min(size, Math.max(0, index - first));
+    int at = Math.clamp(index - first, 0, size);
     return Arrays.copyOfRange(positions, at, size);
   }
 
   /** Puts back what {@link #from} returned, after entries from that index on were replaced. */
   void putBack(long index, long[] former) {
-    size = (int) Math.min(size, Math.max(0, index - first));
+    size = Math.clamp(index - first, 0, size);
     for (long position : former) {
       put(last() + 1, position);
     }

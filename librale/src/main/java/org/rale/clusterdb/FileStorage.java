@@ -147,7 +147,7 @@ public final class FileStorage implements Storage {
       writeOwner(channel);
       kept = true;
       return channel;
-    } catch (OverlappingFileLockException e) {
+    } catch (OverlappingFileLockException _) {
       kept = NEVER_CLOSED.add(channel);
       throw ClusterDbException.locked(
           directory.toString(), lockFile.toString(), "this process, through another path");
@@ -170,7 +170,7 @@ public final class FileStorage implements Storage {
       channel.write(
           ByteBuffer.wrap(
               (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII)));
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The message then says "process of unknown id".
     }
   }
@@ -208,7 +208,7 @@ public final class FileStorage implements Storage {
     try {
       Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
       return true;
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       // Only this exception means that there is no file. Files.exists also returns false if access
       // is denied, and the node would then start anew and forget its votes.
       return false;
@@ -318,7 +318,7 @@ public final class FileStorage implements Storage {
         parent = parent.getParent()) {
       try (FileChannel channel = FileChannel.open(parent, StandardOpenOption.READ)) {
         syncDirectory(parent, channel);
-      } catch (AccessDeniedException e) {
+      } catch (AccessDeniedException _) {
         // A home directory, for example, may let this user only pass through.
       }
     }

@@ -122,9 +122,9 @@ final class GuardedFile implements Storage.StorageFile {
         return "replaced";
       }
       length = found.size();
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return "deleted or moved";
-    } catch (AccessDeniedException e) {
+    } catch (AccessDeniedException _) {
       // Wrong permissions lose no data, and a start would report them.
       length = file.size();
     }

@@ -86,7 +86,7 @@ final class Layout {
    * a change would mean a second formula there.
    */
   static long grownSize(long end) {
-    long step = Math.min(MAX_GROWTH_BYTES, Math.max(MIN_GROWTH_BYTES, end / 8));
+    long step = Math.clamp(end / 8, MIN_GROWTH_BYTES, MAX_GROWTH_BYTES);
     return (end + step) & -HEADER_BYTES;
   }
 }

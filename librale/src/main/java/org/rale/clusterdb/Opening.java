@@ -14,7 +14,7 @@ import org.rale.dstore.HistoryLimits;
 public record Opening(
     long trailingBytes, long maxHeapBytes, HistoryLimits history, Progress progress) {
   /** Keeps all entries, and reports no progress. */
-  public static final Opening WHOLE = new Opening(Long.MAX_VALUE, (done, size) -> {});
+  public static final Opening WHOLE = new Opening(Long.MAX_VALUE, (_, _) -> {});
 
   /** Creates options that accept data of any size. */
   public Opening(long trailingBytes, Progress progress) {

@@ -99,8 +99,8 @@ final class Replay implements FrameSink {
       hardState = newHardState;
       newHardState = null;
     }
-    if (!newEntries.isEmpty() && newEntries.get(0).index() <= tail.last()) {
-      tail.cutFrom(newEntries.get(0).index());
+    if (!newEntries.isEmpty() && newEntries.getFirst().index() <= tail.last()) {
+      tail.cutFrom(newEntries.getFirst().index());
     }
     for (int i = 0; i < newEntries.size(); i++) {
       tail.append(newEntries.get(i));

@@ -182,7 +182,7 @@ final class NestedRun {
     }
     long lease = put.lease() == Step.KEEP_LEASE ? present(old).lease() : put.lease();
     if (lease != 0) {
-      attached.computeIfAbsent(lease, id -> new ArrayList<>()).add(put.key());
+      attached.computeIfAbsent(lease, _ -> new ArrayList<>()).add(put.key());
     }
     byte[] stored = value == null ? present(old).value() : value.shared();
     Row row = Row.after(old, key, SipHash.of(key), stored, index, lease);

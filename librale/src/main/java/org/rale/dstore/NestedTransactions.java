@@ -30,7 +30,7 @@ final class NestedTransactions {
       if (change.deletes()) {
         table.pending.add(change.rows(), row -> table.delete(index, row.key()));
       } else if (table.pending.isEmpty()) {
-        table.put(change.rows().get(0));
+        table.put(change.rows().getFirst());
       } else {
         table.pending.add(change.rows(), table::put);
       }

@@ -28,7 +28,7 @@ public record ReadLimits(int rows, long bytes) {
    */
   public static ReadLimits beside(long tableBytes) {
     return new ReadLimits(
-        (int) Math.max(DEFAULT.rows, Math.min(MOST_ROWS, tableBytes / 4 / ROW_BYTES)),
-        Math.max(DEFAULT.bytes, Math.min(MOST_BYTES, tableBytes)));
+        Math.clamp(tableBytes / 4 / ROW_BYTES, DEFAULT.rows, MOST_ROWS),
+        Math.clamp(tableBytes, DEFAULT.bytes, MOST_BYTES));
   }
 }

@@ -210,7 +210,7 @@ final class Thinning {
 
   /** Thins the entries of a single key. */
   private long keepNewest(List<PastEntry> ofKey, long room) {
-    long gapBytes = History.CHANGE_BYTES + 2L * ofKey.get(0).key().length + 1;
+    long gapBytes = History.CHANGE_BYTES + 2L * ofKey.getFirst().key().length + 1;
     long used = 0;
     int first = ofKey.size();
     while (first > 0 && ofKey.get(first - 1) instanceof Version whole) {

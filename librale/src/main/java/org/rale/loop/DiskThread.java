@@ -51,8 +51,7 @@ public final class DiskThread implements AutoCloseable {
     this.work = new DiskWork(db, this.reports);
     this.fileBytes = db.bytes();
     this.failed = failed;
-    this.thread = new Thread(this::run, name);
-    thread.setDaemon(true);
+    this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
   }
 
   public void start() {
@@ -134,7 +133,7 @@ public final class DiskThread implements AutoCloseable {
     while (!next.isEmpty() || !isOver()) {
       if (next.isEmpty()) {
         db.verify();
-      } else if (next.get(0) instanceof DiskTask.Write) {
+      } else if (next.getFirst() instanceof DiskTask.Write) {
         reports.begin();
       }
       if (work.perform(next)) {

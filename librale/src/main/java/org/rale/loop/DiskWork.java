@@ -100,7 +100,7 @@ public final class DiskWork {
   }
 
   private boolean carryOut(List<DiskTask> tasks) throws IOException {
-    DiskTask first = tasks.get(0);
+    DiskTask first = tasks.getFirst();
     if (first instanceof DiskTask.Compact) {
       begin(first);
       return true;
@@ -156,7 +156,7 @@ public final class DiskWork {
       hardState = latest(hardState, batch.hardState());
       commit = Math.max(commit, batch.commit());
       if (!batch.entries().isEmpty()) {
-        cutFrom(entries, batch.entries().get(0).index());
+        cutFrom(entries, batch.entries().getFirst().index());
         entries.addAll(batch.entries());
       }
     }
@@ -169,8 +169,8 @@ public final class DiskWork {
 
   /** Removes the entries that a later batch replaces. */
   private static void cutFrom(List<Entry> entries, long index) {
-    while (!entries.isEmpty() && entries.get(entries.size() - 1).index() >= index) {
-      entries.remove(entries.size() - 1);
+    while (!entries.isEmpty() && entries.getLast().index() >= index) {
+      entries.removeLast();
     }
   }
 }

@@ -16,7 +16,7 @@ public final class CurrentUser {
     String name = System.getProperty("user.name", UNKNOWN);
     try {
       return name.equals(UNKNOWN) ? Files.getOwner(Path.of("/proc/self")).getName() : name;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return "$(id -u)";
     }
   }

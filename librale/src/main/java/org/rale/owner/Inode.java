@@ -31,7 +31,7 @@ public record Inode(long device, long number, long size) {
     private static @Nullable CFunction find() {
       try {
         return CFunction.find("statx").orElse(null);
-      } catch (LinkageError e) {
+      } catch (LinkageError _) {
         // A node can be embedded on a system whose C library it can't call.
         return null;
       }

@@ -197,7 +197,7 @@ public record Owner(int uid, String name, Path entry) {
     return List.of(
         "setpriv",
         "--reuid=" + Integer.toUnsignedString(uid),
-        "--regid=" + groups.get(0),
+        "--regid=" + groups.getFirst(),
         "--groups=" + String.join(",", groups));
   }
 

@@ -32,6 +32,6 @@ final class HeartbeatInterval {
     double share = (double) loss / Message.HeartbeatResponse.LOSS_MAX;
     int needed = (int) Math.ceil(Math.log(ACCEPTED_RISK) / Math.log(share));
     int ticks = settings.electionTicksMin() / needed;
-    return Math.max(1, Math.min(ticks, settings.heartbeatTicks()));
+    return Math.clamp(ticks, 1, settings.heartbeatTicks());
   }
 }

@@ -124,7 +124,7 @@ final class LeadershipTransfer {
         .filter(peer -> core.now - peer.getValue() >= patience)
         .map(Map.Entry::getKey)
         .max(Comparator.comparingInt(core.timer::priorityOf))
-        .filter(best -> target == 0 && !isBusy())
+        .filter(_ -> target == 0 && !isBusy())
         .ifPresent(this::yieldTo);
   }
 

@@ -36,7 +36,7 @@ final class MembershipLog {
         return history.get(i).membership();
       }
     }
-    return history.get(0).membership();
+    return history.getFirst().membership();
   }
 
   /**
@@ -77,7 +77,7 @@ final class MembershipLog {
 
   void truncatedFrom(long index) {
     while (history.size() > 1 && last().index() >= index) {
-      history.remove(history.size() - 1);
+      history.removeLast();
     }
   }
 
@@ -87,7 +87,7 @@ final class MembershipLog {
    */
   void forgetBefore(long index) {
     while (history.size() > 1 && history.get(1).index() <= index) {
-      history.remove(0);
+      history.removeFirst();
     }
   }
 
@@ -97,6 +97,6 @@ final class MembershipLog {
   }
 
   private Version last() {
-    return history.get(history.size() - 1);
+    return history.getLast();
   }
 }

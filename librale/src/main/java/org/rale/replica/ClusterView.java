@@ -128,7 +128,7 @@ public record ClusterView(
     return candidates.stream()
         .filter(node -> node.id() == nodeId && node.incarnation() == 0)
         .findFirst()
-        .map(node -> new PeerMessage.Call(Purpose.ADD));
+        .map(_ -> new PeerMessage.Call(Purpose.ADD));
   }
 
   /** What to tell a caller that gets no link, in case a move has left its disk behind (S-24). */
@@ -142,7 +142,7 @@ public record ClusterView(
   /** What to tell a node of this cluster in a handshake, if this node knows of any move. */
   public Optional<History> historyFor(Identity other, History.Path path) {
     return Optional.ofNullable(standing.report())
-        .filter(report ->
+        .filter(_ ->
             !superseded && other.clusterId() == self.clusterId() && other.nodeId() != self.nodeId())
         .map(report -> report.by(path));
   }

@@ -199,7 +199,7 @@ final class LocalReplies {
     }
     return coordinator
         .current()
-        .filter(current -> MembershipCoordinator.isMembershipRequest(operation.request()))
+        .filter(_ -> MembershipCoordinator.isMembershipRequest(operation.request()))
         .map(Failures::membershipBusy)
         .orElseGet(() -> Failures.timeRanOut(MissingVoters.missing(context)));
   }

@@ -76,7 +76,7 @@ final class StepResults {
   }
 
   private static @Nullable KeyItem first(List<KeyItem> items) {
-    return items.isEmpty() ? null : items.get(0);
+    return items.isEmpty() ? null : items.getFirst();
   }
 
   private static List<KeyItem> readItems(ByteReader in) throws MalformedException {

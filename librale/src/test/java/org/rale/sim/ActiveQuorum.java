@@ -108,7 +108,7 @@ final class ActiveQuorum {
   private boolean isOvertakenFor(NodeProcess leader, RaftStatus status, long micros) {
     long now = world.schedule.now();
     List<Appended> all = unsynced.computeIfAbsent(leader, first -> new ArrayList<>());
-    if (all.isEmpty() || all.get(all.size() - 1).index() < status.lastIndex()) {
+    if (all.isEmpty() || all.getLast().index() < status.lastIndex()) {
       all.add(new Appended(status.lastIndex(), now, false));
     }
     if (all.removeIf(each -> each.index() <= status.durableIndex())) {

@@ -86,7 +86,7 @@ final class MirroringClient {
     if (position < 0) {
       caller.call(new Request.Keys(prefix, 10_000), (response, sent) -> listed(response));
     } else if (!unread.isEmpty()) {
-      Bytes key = unread.get(unread.size() - 1);
+      Bytes key = unread.getLast();
       caller.call(new Request.Get(key, false), (response, sent) -> got(key, response));
     } else {
       caller.call(new Request.Watch(prefix, position), (response, sent) -> told(response));

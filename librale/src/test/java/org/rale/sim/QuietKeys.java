@@ -108,7 +108,7 @@ final class QuietKeys {
     if (response instanceof Response.Events events) {
       List<KeyChange> changes = events.changes();
       if (!changes.isEmpty()) {
-        return changes.get(changes.size() - 1).revision();
+        return changes.getLast().revision();
       }
       return from < 0 ? events.revision() : from;
     }

@@ -49,9 +49,7 @@ public final class SeedRunner {
   private boolean many(int jobs) throws InterruptedException {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < jobs; i++) {
-      Thread thread = new Thread(this::work, "sim-" + i);
-      thread.start();
-      threads.add(thread);
+      threads.add(Thread.ofPlatform().name("sim-" + i).start(this::work));
     }
     for (Thread thread : threads) {
       while (thread.isAlive()) {

@@ -65,7 +65,7 @@ public final class Deadlines {
   public long leftMs(LeaseItem item) {
     Due due = deadlines.get(item.id());
     long ms = due == null ? item.ttlMs() : (due.tick() - renewals.now()) * context.config.tickMs();
-    return Math.max(0, Math.min(item.ttlMs(), ms));
+    return Math.clamp(ms, 0, item.ttlMs());
   }
 
   /** Notes that the end of the lease was proposed. */

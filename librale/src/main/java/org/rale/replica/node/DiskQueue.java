@@ -49,7 +49,7 @@ public final class DiskQueue {
    */
   public void whenDurable(Runnable consequence) {
     if (consequences.containsKey(lastWrite)) {
-      List<Runnable> others = waiting.computeIfAbsent(lastWrite, write -> new ArrayList<>());
+      List<Runnable> others = waiting.computeIfAbsent(lastWrite, _ -> new ArrayList<>());
       if (others.size() < MAX_WAITING) {
         others.add(consequence);
       }

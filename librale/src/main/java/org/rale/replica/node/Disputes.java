@@ -3,6 +3,7 @@ package org.rale.replica.node;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class Disputes {
   private final OwnHistory history;
 
   /** The moves that this node denies, the oldest first. */
-  private final Set<CompletedMove> denied = new LinkedHashSet<>();
+  private final SequencedSet<CompletedMove> denied = new LinkedHashSet<>();
 
   /** The moves that were reported before the pending read began. */
   private final Set<CompletedMove> tested = new LinkedHashSet<>();
@@ -77,7 +78,7 @@ public final class Disputes {
 
   void deny(CompletedMove move) {
     if (denied.add(move) && denied.size() > CompletedMove.MAX_LISTED) {
-      denied.remove(denied.iterator().next());
+      denied.removeFirst();
     }
   }
 

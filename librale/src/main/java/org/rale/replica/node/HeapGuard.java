@@ -91,7 +91,7 @@ public final class HeapGuard {
     List<Entry> entries = append.entries();
     Raft raft = context.raft();
     return entries.isEmpty()
-        || (entries.get(entries.size() - 1).term() == append.term()
+        || (entries.getLast().term() == append.term()
             && raft.termAt(raft.lastIndex()) < append.term())
         || admits(pinnedByRewrite());
   }
@@ -149,7 +149,7 @@ public final class HeapGuard {
     images.remove(rewrite);
     ofFormerTables.remove(rewrite);
     froze("the rewrite", inUse, () -> {});
-    rewrite = images.get(images.size() - 1);
+    rewrite = images.getLast();
   }
 
   private long pinnedByRewrite() {

@@ -3,6 +3,7 @@ package org.rale.replica.requests;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Keeps the changes that other nodes forward in order: the leader takes no change if it did not
@@ -28,7 +29,7 @@ public final class ForwardOrder {
    * The id of the last change taken, by node and connection. Ids grow as long as the node's process
    * lives.
    */
-  private final Map<Integer, Map<Long, Long>> taken = new HashMap<>();
+  private final Map<Integer, SequencedMap<Long, Long>> taken = new HashMap<>();
 
   /** Returns whether the leader may take this change now. If so, the change counts as taken. */
   public boolean take(Operation operation) {
@@ -41,15 +42,15 @@ public final class ForwardOrder {
       // The request has no connection.
       return true;
     }
-    Map<Long, Long> ofNode = taken.computeIfAbsent(node.nodeId(), each -> new LinkedHashMap<>());
+    SequencedMap<Long, Long> ofNode =
+        taken.computeIfAbsent(node.nodeId(), _ -> new LinkedHashMap<>());
     Long last = ofNode.get(connection);
     if (node.after() > 0 && (last == null || last < node.after())) {
       return false;
     }
-    ofNode.remove(connection);
-    ofNode.put(connection, last == null ? node.id() : Math.max(last, node.id()));
+    ofNode.putLast(connection, last == null ? node.id() : Math.max(last, node.id()));
     if (ofNode.size() > MAX_CONNECTIONS) {
-      ofNode.remove(ofNode.keySet().iterator().next());
+      ofNode.pollFirstEntry();
     }
     return true;
   }

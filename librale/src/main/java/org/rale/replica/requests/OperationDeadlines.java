@@ -17,7 +17,7 @@ final class OperationDeadlines {
 
   void add(Operation operation) {
     byTick
-        .computeIfAbsent(operation.deadline, tick -> new LinkedHashMap<>())
+        .computeIfAbsent(operation.deadline, _ -> new LinkedHashMap<>())
         .put(operation.id, operation);
   }
 

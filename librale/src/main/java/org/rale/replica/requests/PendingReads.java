@@ -214,10 +214,10 @@ public final class PendingReads {
     Step.Read read = new Step.Read(KeyRange.of(get.key()), 1, get.at());
     Outcome outcome = context.store().read(new Step.Branch(List.of(read)));
     if (outcome instanceof Outcome.NestedTxn txn
-        && txn.result().results().get(0) instanceof StepResult.Found found) {
+        && txn.result().results().getFirst() instanceof StepResult.Found found) {
       return found.items().isEmpty()
           ? Failed.keyNotFound(get.key())
-          : Response.Value.of(found.items().get(0).item());
+          : Response.Value.of(found.items().getFirst().item());
     }
     return Responses.of(get, outcome);
   }
