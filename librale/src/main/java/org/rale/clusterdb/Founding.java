@@ -19,7 +19,7 @@ public final class Founding {
 
   private static final long FACTOR = 0x9e3779b97f4a7c15L;
 
-  /** Its product with {@link #FACTOR} is 1. */
+  /** The number whose product with {@link #FACTOR} is 1, modulo 2^64. */
   private static final long INVERSE = 0xf1de83e19937733dL;
 
   private Founding() {}

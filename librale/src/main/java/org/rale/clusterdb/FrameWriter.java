@@ -91,7 +91,7 @@ final class FrameWriter {
     EntryCodec.writeEntry(content, entry);
     frame(FrameType.ENTRY);
     if (content.size() > MAX_BUFFER_BYTES) {
-      // It would occupy megabytes of the heap until the next rewrite.
+      // The grown buffer would occupy megabytes of the heap until the next rewrite.
       content = new ByteWriter();
     }
   }

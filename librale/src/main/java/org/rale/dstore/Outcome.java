@@ -34,8 +34,8 @@ public sealed interface Outcome {
   record Mismatch(long revision) implements Outcome {}
 
   /**
-   * It is unknown whether this retry was applied before, because the client's outcomes were
-   * forgotten; nothing changed.
+   * A retry was not applied, because the table has forgotten the client's outcomes and can't tell
+   * whether it was applied before.
    */
   record Forgotten() implements Outcome {}
 

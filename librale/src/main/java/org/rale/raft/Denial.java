@@ -2,7 +2,7 @@ package org.rale.raft;
 
 /** Why a vote or pre-vote was refused. */
 public enum Denial {
-  /** It was granted. */
+  /** The vote was granted. */
   NONE,
   /** The candidate's term is over. */
   OLD_TERM,

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A ring buffer of entries, with constant time for access by position and for changes at both ends.
  */
 final class EntryQueue {
-  /** Its length is a power of two, so that a position is found without a division. */
+  /** The ring's length is a power of two, so that a position is found without a division. */
   private @Nullable Entry[] ring = new Entry[16];
 
   private int head;

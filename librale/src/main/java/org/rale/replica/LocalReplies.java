@@ -117,8 +117,9 @@ final class LocalReplies {
   }
 
   /**
-   * The immediate reply of a node that is in no cluster; null if the request has to go further. An
-   * ADD may bootstrap a cluster, and clients wait for one that is about to be bootstrapped.
+   * Returns the immediate reply of a node that is in no cluster, or null if the request has to go
+   * further. An ADD may bootstrap a cluster, and clients wait for one that is about to be
+   * bootstrapped.
    */
   private @Nullable Response replyOutsideCluster(Requester requester, Request request) {
     boolean local = PendingReads.isLocal(request);
@@ -156,8 +157,7 @@ final class LocalReplies {
   }
 
   /**
-   * The reply to a request whose time has run out. It gives the reason as far as this node knows
-   * it.
+   * Returns the reply to a request whose time has run out, with the reason as far as it is known.
    */
   Response timedOut(Operation operation) {
     Failed refusal = needsFreshness(operation.request()) ? watchRefusal() : null;

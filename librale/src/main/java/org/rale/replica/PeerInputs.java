@@ -152,7 +152,7 @@ final class PeerInputs {
     context.ask(new Input.Received(from, message));
   }
 
-  /** A node that wants a reply has ignored what this one told it so far. */
+  /** Repeats the reports for a node that wants a reply, because it has ignored the earlier ones. */
   private void repeatIfAsked(int from, PeerMessage.Moves report) {
     if (report.wantsReply()) {
       gossip.tell(from);

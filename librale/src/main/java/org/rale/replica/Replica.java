@@ -68,6 +68,8 @@ public final class Replica {
   private final Map<Integer, Member> lastKnownMembers = new HashMap<>();
 
   /**
+   * Creates a node from what its disk holds.
+   *
    * @param recovered the contents of cluster.db; the replica owns its table from now on
    */
   public Replica(

@@ -189,7 +189,7 @@ final class Reports {
       return "learner";
     }
     if (raft.removed()) {
-      // It may still ask for votes, but it has no part in any election.
+      // A removed node may still ask for votes, but has no part in any election.
       return "follower";
     }
     return switch (raft.role()) {

@@ -112,7 +112,7 @@ final class LeaseCodec {
       Renewal renewal =
           new Renewal(in.readPosition(), in.readPosition(), in.readPosition(), readAgeMs(in));
       if (renewal.term() > term) {
-        // It would outrank every real renewal of its lease (S-17).
+        // Such a renewal would outrank every real one of its lease (S-17).
         throw new MalformedException(
             "a renewal of term " + renewal.term() + " in a message of term " + term);
       }

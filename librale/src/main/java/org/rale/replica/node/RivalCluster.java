@@ -65,7 +65,7 @@ public final class RivalCluster {
         node = other;
         first = context.now();
       } else if (node.nodeId() == other.nodeId()) {
-        // It may have been restored since.
+        // The node may have been restored since.
         node = other;
       } else if (node.clusterId() != other.clusterId()) {
         return false;

@@ -104,7 +104,7 @@ public final class Lessor {
     }
   }
 
-  /** An entry was applied. It may be the first one of a term that this node leads. */
+  /** Takes note of an applied entry, which may be the first one of a term that this node leads. */
   public void applied(Entry entry, @Nullable Outcome outcome) {
     if (outcome instanceof Outcome.LeaseEnded ended) {
       ended(ended.lease());

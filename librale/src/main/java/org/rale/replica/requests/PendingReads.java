@@ -141,14 +141,16 @@ public final class PendingReads {
     return FIXED_BYTES + Responses.bytes(response) + CHANGE_BYTES * undone(operation.request());
   }
 
-  /** Whether this node answers the read from what it has applied, without asking the leader. */
+  /**
+   * Returns whether this node answers the read from what it has applied, without asking the leader.
+   */
   public static boolean isLocal(Request request) {
     return Backups.isLocal(request)
         || (request instanceof Request.Read read && read.local())
         || (request instanceof Request.Get get && get.local());
   }
 
-  /** How many changes had to be undone for the read. */
+  /** Returns how many changes had to be undone for the read. */
   private long undone(Request request) {
     if (request instanceof Request.Get get && get.at() != 0) {
       return context.store().past().changesAfter(get.at());

@@ -108,7 +108,7 @@ public final class Proposals {
     operation.appended(index, term);
     Operation displaced = appended.put(index, operation);
     if (displaced != null && !displaced.isDone()) {
-      // Its entry was cut from the log, and will never be applied.
+      // The displaced request's entry was cut from the log, and will never be applied.
       operations.park(displaced, true);
     }
   }
