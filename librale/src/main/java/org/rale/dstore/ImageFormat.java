@@ -12,7 +12,7 @@ package org.rale.dstore;
  *   2 rows      one or more: u16 key length, key, u32 value length, value, u64 revision,
  *                 u64 created revision, u64 version
  *   3 sessions  one or more: u64 client high, u64 client low, u64 forgotten before, u64 last used,
- *                 u64 floor, u32 outcomes, and each: u64 sequence, the bare outcome of OutcomeCodec
+ *                 u64 floor, u32 outcomes, and each: u64 sequence, an outcome of OutcomeCodec
  *   5 leases    from format 2 on, one or more: u64 id, u8 kind (0 before format 6),
  *                 u56 ttl in ms, u32 keys, and each: u16 length, key
  *   6 history   optional, in an image of any format; none or more entries of PastEntryCodec

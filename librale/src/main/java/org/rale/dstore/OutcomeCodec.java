@@ -3,14 +3,14 @@ package org.rale.dstore;
 import java.util.List;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
-import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 
 /**
- * Encodes and decodes outcomes. The formats are those of {@link StoreCodec}.
+ * Encodes and decodes outcomes. The formats are those of {@link StoreCodec}; the image that
+ * contains the outcomes says which one applies.
  *
  * <pre>
- * outcome   u8 format, then the bare outcome: u8 kind, then by kind
+ * outcome   u8 kind, then by kind
  *           format 1:
  *             1 stored     u64 revision, u64 created revision, u64 version
  *             2 deleted    u8 count, u64 revision
@@ -48,53 +48,12 @@ final class OutcomeCodec {
 
   private OutcomeCodec() {}
 
-  /** Encodes an outcome, without the values that a transaction read. */
-  static Bytes encode(Outcome outcome) {
-    ByteWriter writer = new ByteWriter(32).u8(formatOf(outcome));
-    write(outcome, writer);
-    return writer.toBytes();
-  }
-
-  /**
-   * Decodes an outcome.
-   *
-   * @throws MalformedException if the bytes are no valid outcome, or one of a newer format
-   */
-  static Outcome decode(Bytes bytes) throws MalformedException {
-    ByteReader reader = new ByteReader(bytes);
-    int format = reader.u8();
-    StoreCodec.checkFormat(format, "an outcome");
-    Outcome outcome = read(reader, format);
-    reader.finish();
-    if (format != formatOf(outcome)) {
-      throw new MalformedException(
-          "an outcome in format " + format + " that belongs in format " + formatOf(outcome));
-    }
-    return outcome;
-  }
-
-  private static int formatOf(Outcome outcome) {
-    return switch (outcome) {
-      case Outcome.Stored _, Outcome.Deleted _, Outcome.Mismatch _, Outcome.Forgotten _ ->
-          StoreCodec.FIRST_FORMAT;
-      case Outcome.Txn _,
-          Outcome.LeaseGranted _,
-          Outcome.LeaseEnded _,
-          Outcome.LeaseMissing _,
-          Outcome.LeaseLimit _ ->
-          StoreCodec.TXN_FORMAT;
-      case Outcome.Applied _, Outcome.Refused _, Outcome.UnknownRevision _, Outcome.Compacted _ ->
-          StoreCodec.NESTED_FORMAT;
-      case Outcome.NestedTxn _ -> throw neverRemembered();
-    };
-  }
-
   /** The table remembers a nested transaction as {@link Outcome.Applied}, without its results. */
   private static IllegalStateException neverRemembered() {
     return new IllegalStateException("the results of a nested transaction have no encoding");
   }
 
-  /** Writes a bare outcome, without its format; the surrounding data has that. */
+  /** Writes an outcome, without the values that a transaction read. */
   static void write(Outcome outcome, ByteWriter writer) {
     switch (outcome) {
       case Outcome.Stored(long revision, long created, long version) ->
@@ -161,7 +120,7 @@ final class OutcomeCodec {
     return REASONS.get(code);
   }
 
-  /** Returns the size of a bare outcome in bytes. */
+  /** Returns the size of an outcome in bytes. */
   static int bytes(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Stored _ -> 1 + 3 * 8;
@@ -182,7 +141,7 @@ final class OutcomeCodec {
   }
 
   /**
-   * Returns the size of a transaction's bare outcome in bytes.
+   * Returns the size of a transaction's outcome in bytes.
    *
    * @param results the size of its results in bytes
    */

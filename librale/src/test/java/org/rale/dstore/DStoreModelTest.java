@@ -176,7 +176,7 @@ final class DStoreModelTest {
       for (Outcome outcome : client.window.values()) {
         bytes +=
             8
-                + OutcomeCodec.encode(outcome.remembered()).length()
+                + SingleOutcomes.encode(outcome.remembered()).length()
                 - 1; // its version is not in an image
       }
     }
