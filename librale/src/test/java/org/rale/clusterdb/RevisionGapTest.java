@@ -6,11 +6,16 @@ import static org.rale.clusterdb.Samples.NODE;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.bytes.Bytes;
 import org.rale.dstore.DStore;
+import org.rale.dstore.KeyRange;
+import org.rale.dstore.Outcome;
+import org.rale.dstore.Step;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.wire.Identity;
@@ -32,6 +37,23 @@ final class RevisionGapTest {
     RevisionGap.Skipped skipped = RevisionGap.skip(backup(index, 3), storage, nowMs);
     assertThat(skipped.byClock()).isTrue();
     return skipped.source().index();
+  }
+
+  private NewCluster.Source withoutClock(NewCluster.Source source) {
+    return RevisionGap.skip(source, storage, 0).source();
+  }
+
+  private void replacedFile(DiskTask... tasks) throws IOException, ClusterDbException {
+    try (ClusterDb db = ClusterDb.open(storage, NODE, new Random(2)).db()) {
+      db.perform(Samples.join());
+      for (DiskTask task : tasks) {
+        db.perform(task);
+      }
+    }
+  }
+
+  private static Step.Branch readAt(long revision) {
+    return new Step.Branch(List.of(new Step.Read(KeyRange.of(Bytes.utf8("k")), 1, revision)));
   }
 
   /** Clusters that were restored by earlier releases rely on these numbers. */
@@ -61,6 +83,59 @@ final class RevisionGapTest {
     assertThat(skipped.byClock()).isFalse();
     assertThat(skipped.source().index()).isEqualTo(reached + 1_000_000_001);
     assertThat(skipped.source().currentTerm()).isEqualTo(21);
+  }
+
+  @Test
+  void S_28_marginBeginsAboveTheLastLogEntryOfTheReplacedFile() throws Exception {
+    replacedFile(Samples.write(2, 90, 1));
+    assertThat(withoutClock(backup(40, 3)).index()).isEqualTo(90 + 1_000_000_001);
+  }
+
+  /** Another node may have kept and committed the entries that this one has cut. */
+  @Test
+  void S_28_entriesThatWereCutFromTheReplacedLogStillCount() throws Exception {
+    replacedFile(Samples.write(2, 90, 1), Samples.vote(2, NODE), Samples.write(50, 50, 2));
+    assertThat(withoutClock(backup(40, 3)).index()).isEqualTo(90 + 1_000_000_001);
+  }
+
+  @Test
+  void S_28_backupThatIsAheadOfTheReplacedFileDecides() throws Exception {
+    replacedFile(Samples.write(2, 30, 1), Samples.vote(2, NODE));
+    NewCluster.Source source = withoutClock(backup(40, 3));
+    assertThat(source.index()).isEqualTo(40 + 1_000_000_001);
+    assertThat(source.currentTerm()).isEqualTo(3);
+  }
+
+  @Test
+  void S_28_termOfTheLastVoteInTheReplacedFileCounts() throws Exception {
+    replacedFile(Samples.vote(9, NODE));
+    NewCluster.Source source = withoutClock(backup(40, 3));
+    assertThat(source.currentTerm()).isEqualTo(9);
+    assertThat(source.term()).isEqualTo(3);
+  }
+
+  @Test
+  void S_28_clockMustBeBeyondTheLastUsedRevision() {
+    long ofClock = restored(40, NOW) - 1;
+    assertThat(restored(ofClock - 1, NOW)).isEqualTo(ofClock + 1);
+    assertThat(RevisionGap.skip(backup(ofClock, 3), storage, NOW).byClock()).isFalse();
+  }
+
+  /** Multiplied by the rate, this time would overflow into a positive revision. */
+  @Test
+  void S_28_clockFarInThePastIsNotUsed() {
+    long nowMs = Long.MIN_VALUE / 400;
+    assertThat(RevisionGap.skip(backup(40, 3), storage, nowMs).byClock()).isFalse();
+  }
+
+  @Test
+  void S_28_tableIsCompactedAtTheEndOfTheGap() {
+    NewCluster.Source source = RevisionGap.skip(backup(40, 3), storage, NOW).source();
+    assertThat(source.table().appliedIndex()).isEqualTo(source.index());
+    assertThat(source.table().read(readAt(source.index() - 2)))
+        .isInstanceOf(Outcome.UnknownRevision.class);
+    assertThat(source.table().read(readAt(source.index() - 1)))
+        .isInstanceOf(Outcome.NestedTxn.class);
   }
 
   @Test
