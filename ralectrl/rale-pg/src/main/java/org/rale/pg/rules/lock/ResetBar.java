@@ -38,7 +38,24 @@ public final class ResetBar {
         && !cluster.site().hasNoLeader()
         && cluster.position().timeline() == 0
         && cluster.quorum().isEmpty()
-        && cluster.syncAllows(seen.node());
+        && cluster.syncAllows(seen.node())
+        && !isChoiceUsedUp(seen);
+  }
+
+  /**
+   * Returns whether the chosen server may have been promoted already. In mode off it acknowledges
+   * commits before the store has its position, and another reset could have lost those. So once a
+   * timeline is reserved, the choice holds only for the run of PostgreSQL that is being promoted.
+   */
+  private static boolean isChoiceUsedUp(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    boolean lockedSinceChoice =
+        cluster.has(Key.POSITION)
+            && cluster.get(Key.LAST).revision() > cluster.get(Key.POSITION).revision();
+    // The choice has abandoned every timeline that was reserved before it.
+    boolean reserved = !cluster.isAbandoned(cluster.get(Key.TIMELINE).number());
+    boolean beingPromoted = seen.running() && cluster.holder().equals(seen.node());
+    return lockedSinceChoice && reserved && !beingPromoted;
   }
 
   private static String hint(Observation seen) {
