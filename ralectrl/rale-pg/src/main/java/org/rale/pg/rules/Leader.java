@@ -314,27 +314,33 @@ final class Leader implements AgentRole {
   }
 
   private void lead(Observation seen) {
-    if (seen.server() instanceof Server.Primary primary) {
-      phase.enter(new Primary());
-      eligibility.dropClaim();
-      servedOn = seen.position().timeline();
-      duties.step(seen, primary);
-      if (switchover.hasStoppedServer()) {
-        stoppedForSwitchover = health.starts();
-        phase.enter(new SwitchingOver());
+    switch (seen.server()) {
+      case Server.Primary primary -> {
+        phase.enter(new Primary());
+        eligibility.dropClaim();
+        servedOn = seen.position().timeline();
+        duties.step(seen, primary);
+        if (switchover.hasStoppedServer()) {
+          stoppedForSwitchover = health.starts();
+          phase.enter(new SwitchingOver());
+        }
       }
-    } else if (duties.stepWithoutSession(seen)) {
-      phase.enter(new Primary());
-      servedAt = seen.now();
-    } else if (seen.paused()) {
-      out.report(
-          ProblemCode.BLOCKED_BY_MAINTENANCE,
-          "PostgreSQL does not accept writes, and is not managed during maintenance",
-          "run rale-pg resume");
-    } else if (seen.server() instanceof Server.Stopped) {
-      start(seen);
-    } else {
-      recover(seen);
+      case Server _ when duties.stepWithoutSession(seen) -> {
+        phase.enter(new Primary());
+        servedAt = seen.now();
+      }
+      case Server _ when seen.paused() ->
+          out.report(
+              ProblemCode.BLOCKED_BY_MAINTENANCE,
+              "PostgreSQL does not accept writes, and is not managed during maintenance",
+              "run rale-pg resume");
+      case Server.Stopped _ -> start(seen);
+      case Server.Standby _,
+          Server.Unavailable _,
+          Server.Undecided _,
+          Server.Empty _,
+          Server.Foreign _ ->
+          recover(seen);
     }
   }
 
