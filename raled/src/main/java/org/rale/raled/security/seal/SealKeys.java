@@ -92,7 +92,8 @@ public final class SealKeys {
   /** Runs one step of HKDF with SHA-256 (RFC 5869). */
   static byte[] derive(HKDFParameterSpec step) {
     try {
-      return KDF.getInstance("HKDF-SHA256").deriveData(step);
+      // Without a name, KDF loads all of the JDK's security providers, which delays the start.
+      return KDF.getInstance("HKDF-SHA256", "SunJCE").deriveData(step);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("HKDF with SHA-256 failed", e);
     }
