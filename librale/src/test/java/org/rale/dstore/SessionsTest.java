@@ -2,6 +2,7 @@ package org.rale.dstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
@@ -149,6 +150,51 @@ final class SessionsTest {
     assertThat(put(3, origin(1, 1).asRetry())).isEqualTo(new Outcome.Stored(1, 1, 1));
     assertThat(put(4, origin(2, 7).asRetry())).isEqualTo(new Outcome.Stored(2, 1, 2));
     assertThat(version()).isEqualTo(2);
+  }
+
+  @Test
+  void S_14_frozenTableDoesNotRememberLaterChanges() throws Exception {
+    put(1, origin(1, 1));
+    FrozenStore frozen = store.freeze();
+    put(2, origin(1, 2));
+    store = Images.load(Images.pieces(frozen, 1), new SessionBounds(2, 3, 5));
+    assertThat(put(3, retry(1, 2, 1))).isEqualTo(new Outcome.Stored(3, 1, 2));
+  }
+
+  @Test
+  void S_15_lastClientIsKeptEvenIfItsOutcomesExceedTheTotalLimit() {
+    Sessions sessions = new Sessions(new SessionBounds(2, 3, 5));
+    Outcome.Txn longOutcome =
+        new Outcome.Txn(true, 1, Collections.nCopies(128, new TxnResult.Stored(1, 1)));
+    assertThat(OutcomeCodec.units(longOutcome)).isGreaterThan(5);
+    sessions.remember(null, 1, origin(1, 1), longOutcome);
+    assertThat(sessions.size()).isEqualTo(1);
+    assertThat(new Sessions(new SessionBounds(2, 3, 5)).restore(sessions.freeze()[0])).isTrue();
+  }
+
+  @Test
+  void S_17_loadingRefusesADuplicateClientAndOneTooMany() {
+    Sessions sessions = new Sessions(new SessionBounds(2, 3, 5));
+    assertThat(sessions.restore(session(1, 1))).isTrue();
+    assertThat(sessions.restore(session(1, 1))).isFalse();
+    assertThat(sessions.restore(session(2, 1))).isTrue();
+    assertThat(sessions.restore(session(3, 1))).isFalse();
+  }
+
+  @Test
+  void S_17_loadingRefusesOutcomesBeyondTheTotalLimit() {
+    Sessions sessions = new Sessions(new SessionBounds(2, 3, 5));
+    assertThat(sessions.restore(session(1, 3))).isTrue();
+    assertThat(sessions.restore(session(2, 3))).isFalse();
+    assertThat(sessions.restore(session(2, 2))).isTrue();
+  }
+
+  private static Session session(int client, int outcomes) {
+    Session session = new Session(0, ClientId.of(origin(client, 1)), 0, client, 0);
+    for (int sequence = 1; sequence <= outcomes; sequence++) {
+      session.remember(sequence, new Outcome.Mismatch(sequence), outcomes);
+    }
+    return session;
   }
 
   private void forgetAClientLastUsedAt(long index) throws Exception {
