@@ -2,8 +2,8 @@ package org.rale.raled.auth;
 
 import java.security.SecureRandom;
 import java.util.Base64;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 
 /**
  * Logins that were checked before, so that a returning client costs the slow hash only once. The
@@ -15,14 +15,8 @@ final class LoginCache {
 
   private final byte[] key = new byte[32];
 
-  private final Map<String, Boolean> outcomes =
-      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-          return size() > MAX;
-        }
-      };
+  /** The least recently used mark comes first. */
+  private final SequencedSet<String> marks = new LinkedHashSet<>();
 
   LoginCache(SecureRandom random) {
     random.nextBytes(key);
@@ -40,11 +34,15 @@ final class LoginCache {
                 key, user.length() + ":" + user + against.length() + ":" + against + password));
   }
 
+  /** Whether the mark is cached. A hit counts as a use, and so moves the mark to the end. */
   synchronized boolean has(String mark) {
-    return outcomes.containsKey(mark);
+    return marks.remove(mark) && marks.add(mark);
   }
 
   synchronized void add(String mark) {
-    outcomes.put(mark, true);
+    marks.addLast(mark);
+    if (marks.size() > MAX) {
+      marks.removeFirst();
+    }
   }
 }
