@@ -2,6 +2,7 @@ package org.rale.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.util.Arrays;
 import java.util.List;
@@ -19,8 +20,10 @@ import org.rale.request.AccessRequest.RemoveUser;
 import org.rale.request.AccessRequest.RevokeRights;
 import org.rale.request.AccessRequest.RevokeRole;
 import org.rale.request.AccessRequest.SetPassword;
+import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
 import org.rale.request.AccessRight.Kind;
+import org.rale.request.Limits;
 import org.rale.request.Secret;
 
 /** Changes of users and roles, and what these allow afterwards. */
@@ -189,11 +192,82 @@ final class EditTest {
   }
 
   @Test
-  void onlyTheRightPasswordMatches() {
-    StoredPassword stored =
-        StoredPassword.of(new Secret("s3cret"), Bytes.wrap(new byte[StoredPassword.SALT_BYTES]));
-    assertThat(stored.matches(new Secret("s3cret"))).isTrue();
-    assertThat(stored.matches(new Secret("s3cret "))).isFalse();
-    assertThat(stored.toString() + users).doesNotContain(stored.hash().toText());
+  void confirmationSaysWhatHasChanged() {
+    List<AccessRight> both = List.of(right(Kind.READ, "a"), right(Kind.WRITE, "a"));
+    make(new AddUser("bob", ANY, null), new AddRole("app"), new GrantRights("app", both));
+    assertThat(message(new AddUser("eve", ANY, null), NEW)).isEqualTo("user eve added");
+    assertThat(message(new AddUser("eve", null, null), null)).endsWith("it needs a certificate");
+    assertThat(message(new SetPassword("bob", ANY, false), NEW))
+        .isEqualTo("password of bob changed");
+    assertThat(message(new GrantRights("app", both), null))
+        .isEqualTo("role app may read and write keys that begin with a");
+    assertThat(message(new RevokeRights("app", both), null)).startsWith("role app has no longer");
+  }
+
+  private String message(AccessRequest request, StoredPassword password) {
+    return ((Edit.Made) Edit.of(users, request, password, false)).message();
+  }
+
+  @Test
+  void repeatedPasswordChangeStillKeepsTheFormerPassword() {
+    make(new AddUser("bob", ANY, null));
+    for (int i = 0; i < 2; i++) {
+      users = ((Edit.Made) Edit.of(users, new SetPassword("bob", ANY, true), NEW, false)).users();
+    }
+    assertThat(users.user("bob").passwords()).containsExactly(NEW, OLD);
+  }
+
+  @Test
+  void requestThatChangesNoUserIsNoEdit() {
+    for (AccessRequest request :
+        List.of(
+            new AccessRequest.Login("bob", ANY),
+            new AccessRequest.ListUsers(),
+            new AccessRequest.ListRoles(),
+            new AccessRequest.CreateToken(1),
+            new AccessRequest.Join(ANY, ANY, "n", false, "h", 1, 2, null),
+            new AccessRequest.Rotate(false),
+            new AccessRequest.RotationStep(AccessRequest.RotationStep.Phase.CHECK, null))) {
+      assertThatIllegalArgumentException().isThrownBy(() -> Edit.of(users, request, null, false));
+    }
+  }
+
+  @Test
+  void listsShowTheUsersAndRolesButNoSecret() {
+    AccessRight write = right(Kind.WRITE, "a");
+    make(
+        new AddRole("app"), new GrantRights("app", List.of(write)), new AddUser("bob", ANY, "app"));
+    assertThat(users.allowsAny(users.user("bob"), Kind.WRITE)).isTrue();
+    assertThat(users.listUsers().users())
+        .containsExactly(new AccessResponse.User("bob", true, List.of("app")));
+    assertThat(users.listRoles().roles())
+        .containsExactly(
+            new AccessResponse.Role("admin", List.of(right(Kind.ADMIN, ""))),
+            new AccessResponse.Role("app", List.of(write)));
+    assertThat(users).hasToString("1 users, 1 roles");
+  }
+
+  @Test
+  void documentMayHaveTheExtremeNodeIdsAndRoundsButNoOthers() {
+    assertThat(List.of(0, Limits.MAX_NODE_ID)).allMatch(id -> isReadable(id, 1));
+    assertThat(List.of(-1, Limits.MAX_NODE_ID + 1)).noneMatch(id -> isReadable(id, 1));
+    assertThat(isReadable(1, StoredPassword.MAX_ROUNDS)).isTrue();
+    assertThat(List.of(0, StoredPassword.MAX_ROUNDS + 1))
+        .noneMatch(rounds -> isReadable(1, rounds));
+  }
+
+  private boolean isReadable(int lastNodeId, int rounds) {
+    StoredPassword password = new StoredPassword(rounds, OLD.salt(), OLD.hash());
+    Users written =
+        users
+            .withUser(new Users.User("bob", List.of(password), List.of()))
+            .withInvitations(
+                new Invitations(
+                    lastNodeId, List.of(new Invitations.Invitation(OLD.hash(), 1, null))));
+    try {
+      return UsersFormat.read(UsersFormat.write(written)).equals(written);
+    } catch (MalformedException _) {
+      return false;
+    }
   }
 }

@@ -53,4 +53,17 @@ class InvitationsTest {
     assertThat(TWO.validAt(1_000).find(new Secret("a"))).isEmpty();
     assertThat(TWO.validAt(2_000)).isEqualTo(new Invitations(7, List.of()));
   }
+
+  @Test
+  void onlyAClaimForANodeThatIsNoMemberIsDropped() {
+    assertThat(TWO.withoutOutsiders(id -> id == 7)).isEqualTo(TWO);
+    assertThat(TWO.withoutOutsiders(id -> id != 7).open()).containsExactly(TWO.open().getFirst());
+  }
+
+  @Test
+  void invitationReplacesOnlyTheOneWithItsHash() {
+    Invitation renewed = new Invitation(Invitations.hash(new Secret("a")), 3_000, null);
+    assertThat(TWO.with(renewed, 2))
+        .isEqualTo(new Invitations(7, List.of(TWO.find(new Secret("b")).orElseThrow(), renewed)));
+  }
 }

@@ -40,7 +40,8 @@ final class NeedTest {
     return new Request.Change(command);
   }
 
-  private static Map<Request, Need> decided() {
+  /** Returns a request of each type, with the permission that it requires. */
+  static Map<Request, Need> decided() {
     Map<Request, Need> decided = new LinkedHashMap<>();
     decided.put(new Request.Ping(), new Need.Nothing());
     decided.put(new Request.Status(), new Need.State());
@@ -128,6 +129,17 @@ final class NeedTest {
             Step.Put.class, Step.Delete.class, Step.Read.class, Step.Branch.class);
     assertThat(kinds(TxnOp.class))
         .containsExactlyInAnyOrder(TxnOp.Put.class, TxnOp.Delete.class, TxnOp.Get.class);
+  }
+
+  @Test
+  void rangeIsNamedInTheSimplestWords() {
+    Bytes zeros = Bytes.wrap(new byte[2]);
+    assertThat(Need.words(KeyRange.of(K))).isEqualTo("key k");
+    assertThat(Need.words(UNDER_K)).isEqualTo("keys that begin with k");
+    assertThat(Need.words(KeyRange.ALL)).isEqualTo("all keys");
+    assertThat(Need.words(new KeyRange(zeros, null))).isEqualTo("all keys");
+    assertThat(Need.words(new KeyRange(K, null))).isEqualTo("keys from k on");
+    assertThat(Need.words(new KeyRange(K, Bytes.utf8("p")))).isEqualTo("keys from k and below p");
   }
 
   private static Class<?> kind(Request request) {

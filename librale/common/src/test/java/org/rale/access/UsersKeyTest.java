@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.Compare;
 import org.rale.dstore.Compare.Relation;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
@@ -105,5 +106,50 @@ final class UsersKeyTest {
             UsersKey.hide(
                 new Request.Watch(Bytes.EMPTY), new Response.Events(List.of(own, other), 6)))
         .isEqualTo(new Response.Events(List.of(other), 6));
+  }
+
+  @Test
+  void everyTypeOfRequestForOtherKeysIsUnchanged() {
+    assertThat(NeedTest.decided().keySet())
+        .allSatisfy(request -> assertThat(UsersKey.hide(request)).isSameAs(request));
+    Request fromNext = nested(new Step.Delete(FROM_NEXT, false));
+    assertThat(UsersKey.hide(fromNext)).isSameAs(fromNext);
+  }
+
+  @Test
+  void conditionCannotProbeTheUsersKey() {
+    Compare flat = Compare.number(KEY, Compare.Target.EXISTS, Relation.EQUAL, 1);
+    assertThat(
+            UsersKey.hide(
+                change(new StoreCommand.Txn(Origin.NONE, List.of(flat), List.of(), List.of()))))
+        .isNull();
+    assertThat(UsersKey.hide(nested(condition(KeyRange.of(KEY))))).isNull();
+    assertThat(UsersKey.hide(nested(condition(FROM_ZERO)))).isEqualTo(nested(condition(FROM_NEXT)));
+  }
+
+  private static Step condition(KeyRange range) {
+    return new Step.Branch(
+        List.of(RangeCompare.value(range, Relation.EQUAL, K)), List.of(), List.of());
+  }
+
+  @Test
+  void narrowingKeepsTheOtherSteps() {
+    Step put = new Step.Put(K, 0, K, false);
+    assertThat(
+            UsersKey.hide(
+                nested(
+                    put,
+                    new Step.Branch(
+                        List.of(), List.of(), List.of(new Step.Read(FROM_ZERO, 1, 0))))))
+        .isEqualTo(
+            nested(
+                put,
+                new Step.Branch(List.of(), List.of(), List.of(new Step.Read(FROM_NEXT, 1, 0)))));
+  }
+
+  @Test
+  void replyWithoutTheUsersKeyIsUnchanged() {
+    Response events = new Response.Events(List.of(new KeyChange(K, 6, null)), 6);
+    assertThat(UsersKey.hide(new Request.Watch(Bytes.EMPTY), events)).isSameAs(events);
   }
 }

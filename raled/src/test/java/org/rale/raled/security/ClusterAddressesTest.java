@@ -169,4 +169,66 @@ class ClusterAddressesTest {
     members(ONE);
     assertThat(cluster.addresses()).containsExactly(address("203.0.113.1"));
   }
+
+  @Test
+  void S_26_onlyTheRemovalOfItsOwnDiskLetsAMemberReturn() {
+    InetAddress two = address(TWO.host());
+    members(ONE, TWO);
+    cluster.linked(PEER, false, NAT);
+    cluster.removes(2, 23, two);
+    cluster.removes(1, 11, two);
+    cluster.removes(1, 11, NAT);
+    members(ONE);
+    assertThat(cluster.addresses()).containsExactly(address(ONE.host()));
+
+    members(ONE, TWO);
+    cluster.removes(2, 22, two);
+    nanos.addAndGet(ClusterAddresses.RETURN_NANOS);
+    members(ONE);
+    assertThat(cluster.addresses()).contains(two);
+  }
+
+  @Test
+  void timeToReturnEndsWithTheFirstLinkOfTheNewDisk() {
+    Identity newDisk = new Identity(7, 2, 23);
+    nanos.set(ClusterAddresses.RETURN_NANOS);
+    members(ONE, TWO);
+    cluster.linked(PEER, false, NAT);
+    cluster.removes(2, 22, NAT);
+    cluster.linked(PEER, false, OTHER);
+    members(ONE, member(newDisk, TWO.host()));
+    assertThat(cluster.addresses()).contains(NAT);
+    cluster.linked(newDisk, false, OTHER);
+    assertThat(cluster.addresses()).doesNotContain(NAT);
+  }
+
+  @Test
+  void startIsSettledOnceEveryMemberWithADiskHasLinked() {
+    nanos.set(ClusterAddresses.SETTLE_NANOS);
+    members(ONE, TWO, member(new Identity(7, 3, 0), "203.0.113.3"));
+    assertThat(cluster.isSettled()).isFalse();
+    cluster.linked(PEER, false, NAT);
+    assertThat(cluster.isSettled()).isTrue();
+  }
+
+  @Test
+  void onlyAMemberWithACurrentViewKnowsTheMembers() {
+    assertThat(cluster.knowsMembers()).isFalse();
+    members(TWO);
+    assertThat(cluster.knowsMembers()).isFalse();
+    members(ONE, TWO);
+    assertThat(cluster.knowsMembers()).isTrue();
+    cluster.viewChanged(
+        new ClusterView(
+            SELF, new Membership(List.of(ONE, TWO)), List.of(), 1, 1, /* outdated= */ true));
+    assertThat(cluster.knowsMembers()).isFalse();
+  }
+
+  @Test
+  void linkOfARemovedMemberLeavesTheFile() throws IOException {
+    Files.writeString(file(), VERSION_1);
+    cluster.start(directory, List.of());
+    members(ONE);
+    TestNode.until("the links are gone", () -> new LinkAddressFile(directory).read().isEmpty());
+  }
 }
