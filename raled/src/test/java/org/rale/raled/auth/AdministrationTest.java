@@ -2,16 +2,23 @@ package org.rale.raled.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.rale.access.Need;
+import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 import org.rale.access.UsersFormat;
 import org.rale.access.UsersKey;
@@ -34,6 +41,7 @@ import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 import org.rale.settings.IpNetwork;
 import org.rale.wire.Identity;
+import org.slf4j.LoggerFactory;
 
 /** Changes of users and roles, and the refusals of {@link Access}, without a real node. */
 @ExtendWith(CheapHashes.class)
@@ -230,5 +238,74 @@ final class AdministrationTest {
         new AccessRequest.RemoveRole("r"),
         new RemoveUser("bob", false));
     assertThat(access.users()).isEqualTo(Users.NONE.withNodeKey(access.users().nodeKey()));
+  }
+
+  @Test
+  void writeGetsTheTimeThatIsLeftOfTheRequest() {
+    users.make(new AddRole("r"));
+    assertThat(users.lastTimeoutMs)
+        .isBetween(ScriptedAccess.TIMEOUT_MS / 2, ScriptedAccess.TIMEOUT_MS);
+  }
+
+  @Test
+  void turnOfTheNodeLooksAtItsOwnTable() {
+    assertThat(access.isRequiredOfAll()).isTrue();
+    access.turned();
+    assertThat(users.requests).contains(new Request.Get(UsersKey.KEY, /* local= */ true));
+  }
+
+  @Test
+  void eachHashHasItsOwnSaltAndAWeakOneIsReplaced() {
+    users.make(
+        new AddUser("bob", new Secret("b1"), null), new AddUser("eve", new Secret("b1"), null));
+    StoredPassword first = access.users().user("bob").passwords().getFirst();
+    assertThat(access.users().user("eve").passwords().getFirst().salt()).isNotEqualTo(first.salt());
+
+    // The cache knows this hash, so the password matches whatever the number of rounds.
+    StoredPassword strong = new StoredPassword(first.rounds() + 1, first.salt(), first.hash());
+    StoredPassword weak = new StoredPassword(first.rounds() - 1, first.salt(), first.hash());
+    assertThat(afterSamePassword(strong)).isEqualTo(strong);
+    assertThat(afterSamePassword(weak).rounds()).isEqualTo(StoredPassword.ROUNDS);
+  }
+
+  private StoredPassword afterSamePassword(StoredPassword before) {
+    Users.User bob = new Users.User("bob", List.of(before), List.of());
+    users.store(
+        UsersFormat.write(
+            new Users(Bytes.utf8("key"), new TreeMap<>(Map.of("bob", bob)), new TreeMap<>())));
+    users.ask(Caller.OWNER, new ListUsers());
+    users.make(new SetPassword("bob", new Secret("b1"), false));
+    return access.users().user("bob").passwords().getFirst();
+  }
+
+  @Test
+  void logNamesEachChangeAndItsAuthor() {
+    Logger logger = (Logger) LoggerFactory.getLogger(Access.class);
+    Level level = logger.getLevel();
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.INFO);
+    try {
+      access.turned();
+      users.make(new AddUser("alice", null, AccessRequest.ADMIN));
+      users.ask(ALICE, stranger, new AddRole("logged"));
+      users.ask(ALICE, stranger, new AddRole("logged"));
+      users.writeFailures.add(Failed.of(ErrorCode.UNKNOWN_OUTCOME, "CAS may have happened"));
+      users.ask(ALICE, stranger, new AddRole("doubtful"));
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(level);
+    }
+    synchronized (lines) {
+      assertThat(lines.list)
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .anyMatch(line -> line.contains("there is no administrator yet"))
+          .anyMatch(line ->
+              line.startsWith("user alice added") && line.endsWith("(by the control socket)"))
+          .contains("role logged added (by user alice at 198.51.100.7)")
+          .anyMatch(line -> line.startsWith("outcome unknown") && line.contains("role doubtful"))
+          .noneMatch(line -> line.startsWith("role logged already exists"));
+    }
   }
 }

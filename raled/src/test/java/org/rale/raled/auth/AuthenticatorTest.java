@@ -5,6 +5,7 @@ import static org.rale.raled.auth.ScriptedAccess.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.local.LocalAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -182,13 +183,7 @@ final class AuthenticatorTest {
 
   @Test
   void latestLoginDecidesEvenIfAnEarlierOneEndsAfterIt() {
-    // The other node hashes the password, so this one has not cached it.
-    try (ScriptedAccess otherNode = new ScriptedAccess()) {
-      otherNode.stored = users.stored;
-      otherNode.applied = users.applied;
-      otherNode.make(new AccessRequest.AddUser("alice", new Secret("a1"), AccessRequest.ADMIN));
-      users.stored = otherNode.stored;
-    }
+    addAliceAtAnotherNode();
     users.ask(Caller.OWNER, new AccessRequest.ListUsers());
     Semaphore hashes = new Semaphore(0);
     CheapHashes.duringHash = hashes::acquireUninterruptibly;
@@ -223,5 +218,54 @@ final class AuthenticatorTest {
       assertThat(response).isEqualTo(outcome);
     }
     assertThat(access.counters().loginsFailed()).isOne();
+  }
+
+  @Test
+  void passwordFromAnotherNodeIsAcceptedAtOnceAndThenCached() {
+    assertThat(callerAfter(Caller.NOBODY, "alice", "a1")).isEqualTo(Caller.NOBODY);
+    addAliceAtAnotherNode();
+    AtomicInteger hashes = new AtomicInteger();
+    CheapHashes.duringHash = hashes::incrementAndGet;
+    for (int i = 0; i < 2; i++) {
+      assertThat(callerAfter(Caller.NOBODY, "alice", "a1")).hasToString("alice");
+    }
+    assertThat(hashes).hasValue(1);
+  }
+
+  @Test
+  void clusterWithoutUsersCallsEveryPasswordWrongHoweverManyAreTried() {
+    try (ScriptedAccess empty = new ScriptedAccess()) {
+      Login login = new Login("bob", new Secret("b1"));
+      LoginResult wrong = new LoginResult.Refused(Logins.wrongPassword("bob"));
+      empty.access.turned();
+      assertThat(
+              ScriptedAccess.<LoginResult>await(
+                  reply -> empty.access.login(login, LocalAddress.ANY, reply)))
+          .isEqualTo(wrong);
+      // The pause delays each refusal, but not its count.
+      for (int i = 0; i < 100; i++) {
+        empty.access.login(login, LocalAddress.ANY, _ -> {});
+      }
+      assertThat(empty.access.counters().loginsFailed()).isEqualTo(101);
+    }
+  }
+
+  @Test
+  void trustedHostNeedsNoLoginUnlessAllDo() {
+    access.require(false);
+    assertThat(
+            new Authenticator(access, new EmbeddedChannel(), Caller.NOBODY, _ -> Optional.empty())
+                .isLoginRequired())
+        .isFalse();
+  }
+
+  /** Adds a user whose password this node has neither read nor cached. */
+  private void addAliceAtAnotherNode() {
+    try (ScriptedAccess otherNode = new ScriptedAccess()) {
+      otherNode.stored = users.stored;
+      otherNode.applied = users.applied;
+      otherNode.make(new AccessRequest.AddUser("alice", new Secret("a1"), AccessRequest.ADMIN));
+      users.stored = otherNode.stored;
+    }
   }
 }

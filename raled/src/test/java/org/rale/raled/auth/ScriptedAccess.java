@@ -23,6 +23,8 @@ import org.rale.request.Response.Failed;
 
 /** An {@link Access} that requires logins, over a table that has only the key of the users. */
 final class ScriptedAccess implements AutoCloseable {
+  static final int TIMEOUT_MS = 60_000;
+
   final Access access = new Access(this::submit, () -> this.applied, true, "USER ADD");
 
   /** The requests that the table has received. */
@@ -35,9 +37,11 @@ final class ScriptedAccess implements AutoCloseable {
   volatile Response stored = Failed.keyNotFound(UsersKey.KEY);
 
   volatile long applied = 1;
+  volatile int lastTimeoutMs;
 
   private void submit(Request request, int timeoutMs, Consumer<Response> reply) {
     requests.add(request);
+    lastTimeoutMs = timeoutMs;
     reply.accept(
         request instanceof Request.Change change
             ? write((StoreCommand.CompareAndSet) change.command())
@@ -66,7 +70,7 @@ final class ScriptedAccess implements AutoCloseable {
   }
 
   AccessResponse ask(Caller caller, Channel client, AccessRequest request) {
-    return await(reply -> access.administer(caller, client, request, 1_000, reply));
+    return await(reply -> access.administer(caller, client, request, TIMEOUT_MS, reply));
   }
 
   /** Makes changes that must succeed. */

@@ -79,4 +79,19 @@ class StaleUsersGateTest {
     applied++;
     assertThat(gate.isBehindTable()).isTrue();
   }
+
+  @Test
+  void usersAreReadAtANewLeaderOnlyForWaitingRequests() {
+    assertThat(gate.isClosed()).isFalse();
+    gate.leaderIs(2, 1);
+    assertThat(reads).isEmpty();
+    List<Integer> leftMs = new ArrayList<>();
+    gate.await(Caller.User.ofCertificate("bob"), 60_000, leftMs::add, _ -> {});
+    gate.leaderIs(-1, 2);
+    assertThat(reads).hasSize(1);
+    gate.leaderIs(3, 2);
+    assertThat(reads).hasSize(2);
+    reads.getLast().accept(READ);
+    assertThat(leftMs.getFirst()).isBetween(30_000, 60_000);
+  }
 }
