@@ -135,15 +135,18 @@ final class UsersKeyTest {
   @Test
   void narrowingKeepsTheOtherSteps() {
     Step put = new Step.Put(K, 0, K, false);
+    Step delete = new Step.Delete(KeyRange.of(NEXT), false);
     assertThat(
             UsersKey.hide(
                 nested(
                     put,
+                    delete,
                     new Step.Branch(
                         List.of(), List.of(), List.of(new Step.Read(FROM_ZERO, 1, 0))))))
         .isEqualTo(
             nested(
                 put,
+                delete,
                 new Step.Branch(List.of(), List.of(), List.of(new Step.Read(FROM_NEXT, 1, 0)))));
   }
 

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -230,5 +234,28 @@ class ClusterAddressesTest {
     cluster.start(directory, List.of());
     members(ONE);
     TestNode.until("the links are gone", () -> new LinkAddressFile(directory).read().isEmpty());
+  }
+
+  @Test
+  void startTrustsTheConfiguredHostsAndThisMachinesRoutableAddresses() throws IOException {
+    cluster.start(directory, List.of("203.0.113.9"));
+    Set<InetAddress> expected = new HashSet<>(Set.of(address("203.0.113.9")));
+    NetworkInterface.networkInterfaces()
+        .flatMap(NetworkInterface::inetAddresses)
+        .filter(own -> !own.isLoopbackAddress() && !own.isLinkLocalAddress())
+        .forEach(expected::add);
+    assertThat(cluster.addresses()).isEqualTo(expected);
+  }
+
+  @Test
+  void loopbackLinkIsNotStored() {
+    new LinkAddressFile(directory)
+        .write(
+            Map.of(
+                new LinkAddressFile.End(2, 22, false),
+                NAT,
+                new LinkAddressFile.End(2, 22, true),
+                address("127.0.0.1")));
+    assertThat(new LinkAddressFile(directory).read().values()).containsExactly(NAT);
   }
 }
