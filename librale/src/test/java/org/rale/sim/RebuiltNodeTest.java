@@ -19,6 +19,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.sim.RebuiltNode.Case;
+import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 
 /** A node with an empty disk is told to found a cluster. */
@@ -233,6 +234,26 @@ final class RebuiltNodeTest {
     assertThat(founder.replica().status().fields())
         .contains(Response.Field.of("state", "ok"))
         .anyMatch(field -> field.name().equals("cluster_warning"));
+  }
+
+  @Test
+  void warningNamesTheNodeThatHasAnsweredAtTheMembersAddress() {
+    World world = running(3);
+    NodeProcess node = world.machine(1).process();
+    world.machine(2).crash(false);
+    world.machine(3).crash(false);
+    for (int second = 4; second < 9; second++) {
+      world.schedule.runUntil(second * 1_000_000L);
+      for (int id = 2; id <= 3; id++) {
+        Identity sender = new Identity(0xc1, id, 100 + id);
+        node.deliver(
+            new ReplicaInput.LinkRefused(
+                id, new Handshake.Refused(sender, Handshake.Refusal.OTHER_CLUSTER, "foreign")));
+      }
+    }
+    world.schedule.runUntil(8_500_000);
+    assertThat(node.replica().status().text("cluster_warning"))
+        .contains("node 3 of cluster 00000000000000c1 answers in place of member 3");
   }
 
   @Test

@@ -78,6 +78,11 @@ public record Cluster(List<ExaminedNode> nodes, int viewpoint) {
     return node.answers() || seen(node).online();
   }
 
+  /** Whether the member is missing here because it runs in another cluster, as after a restore. */
+  boolean hasLeft(ExaminedNode node) {
+    return !node.otherCluster().isEmpty() && !isOnline(node);
+  }
+
   public long voters() {
     return observer().map(node -> node.number("voters")).orElse(0L);
   }

@@ -16,18 +16,29 @@ import org.rale.request.NodeInfo;
  * @param failure why it gave no STATUS; empty if it did, or if its answer was not awaited
  * @param clockAheadMs how far its clock is at least ahead of this machine's, or behind if negative;
  *     0 if unknown
+ * @param otherCluster the id of the cluster in which it runs instead of this one; empty if none
  */
 public record ExaminedNode(
     NodeInfo member,
     Map<String, String> status,
     List<NodeInfo> members,
     String failure,
-    long clockAheadMs) {
+    long clockAheadMs,
+    String otherCluster) {
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,9})?");
 
   public ExaminedNode {
     status = Map.copyOf(status);
     members = List.copyOf(members);
+  }
+
+  public ExaminedNode(
+      NodeInfo member,
+      Map<String, String> status,
+      List<NodeInfo> members,
+      String failure,
+      long clockAheadMs) {
+    this(member, status, members, failure, clockAheadMs, "");
   }
 
   public static String names(List<ExaminedNode> nodes) {

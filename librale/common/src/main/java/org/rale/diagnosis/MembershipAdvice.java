@@ -47,7 +47,9 @@ record MembershipAdvice(Cluster cluster) {
     String rejoin = "If it belongs to a cluster, start it with raled --rejoin. ";
     if (Enrollment.of(node.status()) != Enrollment.BY_HAND) {
       return Cause.Step.of(
-          (removed ? "" : "If ralectrl INIT or JOIN was interrupted there, repeat it. " + rejoin)
+          (removed
+                  ? "Stop it, and move its configuration, tls directory and data away. "
+                  : "If ralectrl INIT or JOIN was interrupted there, repeat it. " + rejoin)
               + "To add it to a cluster, run ralectrl TOKEN on a member, and ralectrl JOIN with"
               + " that token on the node.");
     }

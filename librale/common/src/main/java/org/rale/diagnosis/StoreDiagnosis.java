@@ -27,6 +27,9 @@ public record StoreDiagnosis(Cluster cluster) {
       "Without a leader, no PostgreSQL server can be promoted. With rale-pg's fast failover, a"
           + " primary keeps running while its standbys answer.";
 
+  private static final String TWO_CLUSTERS =
+      "\"Two clusters claim one node\" in repair/STORE_REPAIR.md.";
+
   /** An election takes a fraction of this. */
   private static final int ELECTION_MS = 5_000;
 
@@ -74,17 +77,24 @@ public record StoreDiagnosis(Cluster cluster) {
               .filter(node -> !cluster.isOnline(node))
               .map(StoreDiagnosis::place)
               .collect(Collectors.joining(" and "));
+      List<ExaminedNode> stayed =
+          cluster.nodes().stream().filter(node -> !cluster.hasLeft(node)).toList();
       // An isolated node can't know whether the others are still working.
       return new Finding(
           BROKEN,
           "No leader: " + observer.name() + " reaches " + share + " other nodes",
           message,
-          List.of(
-              Step.of("Bring the missing nodes back. Do not stop or restart one that runs."),
-              Step.of("Run on " + missing + ":", ServiceAdvice.of(cluster).start()),
-              Step.of(
-                  "If they are running, " + observer.name() + " is cut off: repair its network."),
-              Step.of(MembershipAdvice.MAJORITY_LOST)),
+          followOtherCluster(stayed)
+              .orElse(
+                  List.of(
+                      Step.of(
+                          "Bring the missing nodes back. Do not stop or restart one that runs."),
+                      Step.of("Run on " + missing + ":", ServiceAdvice.of(cluster).start()),
+                      Step.of(
+                          "If they are running, "
+                              + observer.name()
+                              + " is cut off: repair its network."),
+                      Step.of(MembershipAdvice.MAJORITY_LOST))),
           "If they are down, nothing can be written.",
           NO_PROMOTION);
     }
@@ -111,6 +121,8 @@ public record StoreDiagnosis(Cluster cluster) {
     NodeInfo seen = cluster.seen(node);
     if (seen.lost()) {
       findings.add(lost(name, ServiceAdvice.of(node, cluster)));
+    } else if (cluster.hasLeft(node)) {
+      findings.add(inOtherCluster(node));
     } else if (!cluster.isOnline(node)) {
       findings.add(offline(node));
     } else if (!node.answers() && !node.failure().isEmpty()) {
@@ -156,17 +168,64 @@ public record StoreDiagnosis(Cluster cluster) {
                 service.start())));
   }
 
+  private Finding inOtherCluster(ExaminedNode node) {
+    String headline = node.name() + " runs in another cluster";
+    return new Finding(
+        cluster.leaderId() < 0 ? SYMPTOM : FAULT,
+        headline,
+        headline + ": " + node.failure(),
+        followOtherCluster(cluster.serving())
+            .orElse(List.of(Step.of("Choose one of the clusters: see " + TWO_CLUSTERS))),
+        nextFailure());
+  }
+
+  /**
+   * Says how these nodes follow a member into its other cluster. Starting one as it is could revive
+   * this cluster beside that one.
+   *
+   * @return empty unless this cluster has no majority, and members have left for a single other one
+   */
+  private Optional<List<Step>> followOtherCluster(List<ExaminedNode> nodes) {
+    List<ExaminedNode> left = cluster.nodes().stream().filter(cluster::hasLeft).toList();
+    if (cluster.leaderId() >= 0
+        || cluster.spareVoters() >= 0
+        || left.stream().map(ExaminedNode::otherCluster).distinct().count() != 1) {
+      return Optional.empty();
+    }
+    ExaminedNode first = left.getFirst();
+    Address server = new Address(first.member().host(), first.member().dstorePort());
+    ServiceAdvice service = ServiceAdvice.of(cluster);
+    List<String> commands = new ArrayList<>();
+    if (nodes.stream().anyMatch(cluster::isOnline)) {
+      commands.add(service.stop());
+    }
+    commands.add(
+        "%s --rejoin --replace --server %s --exit-when-done".formatted(service.raled(), server));
+    commands.add(service.start());
+    return Optional.of(
+        List.of(
+            new Step(
+                "If cluster %s, in which %s runs, was restored or forced on purpose, run on %s:"
+                    .formatted(first.otherCluster(), first.name(), ExaminedNode.names(nodes)),
+                commands),
+            Step.of("Otherwise see " + TWO_CLUSTERS)));
+  }
+
   private Finding offline(ExaminedNode node) {
     return new Finding(
         cluster.leaderId() < 0 ? SYMPTOM : FAULT,
         node.name() + " is offline",
         node.name() + " does not answer: " + node.failure(),
         List.of(nextFailure()),
-        List.of(
-            Step.of(
-                "Start " + place(node) + " or, if it is up, check the firewall and run there:",
-                ServiceAdvice.of(cluster).start()),
-            Step.of(new MembershipAdvice(cluster).replace(node))),
+        followOtherCluster(List.of(node))
+            .orElse(
+                List.of(
+                    Step.of(
+                        "Start "
+                            + place(node)
+                            + " or, if it is up, check the firewall and run there:",
+                        ServiceAdvice.of(cluster).start()),
+                    Step.of(new MembershipAdvice(cluster).replace(node)))),
         node.name());
   }
 

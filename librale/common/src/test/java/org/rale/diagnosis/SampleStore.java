@@ -17,6 +17,10 @@ import org.rale.request.PathInfo;
  */
 public record SampleStore(Cluster cluster, String doctor, String page, String remedy) {
   public static final String OFFLINE = "offline";
+
+  /** A node that runs in cluster c2. */
+  static final String LEFT = "left";
+
   private static final String TOKENS =
       "has_secret=true,require_auth=true,certificate_renewal=automatic";
   private static final String BY_HAND = "systemd=false";
@@ -154,7 +158,8 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
             of(TOKENS + ",state=removed"),
             "problem: n1 is in state removed",
             "BROKEN: n1 was removed from its cluster",
-            "To add it to a cluster, run ralectrl TOKEN on a member, and ralectrl JOIN with that"
+            "Stop it, and move its configuration, tls directory and data away. To add it to a"
+                + " cluster, run ralectrl TOKEN on a member, and ralectrl JOIN with that"
                 + " token on the node."),
         new SampleStore(
             of("memory_bytes=92160,memory_limit_bytes=102400,memory_warning=Add heap.", "", ""),
@@ -176,7 +181,7 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
 
   /**
    * @param nodes for n1, n2 and so on: the fields of STATUS that differ from those of a healthy
-   *     node, or "lost", "behind" or {@link #OFFLINE}
+   *     node, or "lost", "behind", {@link #LEFT} or {@link #OFFLINE}
    */
   public static Cluster of(String... nodes) {
     List<NodeInfo> members =
@@ -193,7 +198,7 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
         7400,
         7401,
         "follower",
-        !fields.equals(OFFLINE),
+        !fields.equals(OFFLINE) && !fields.equals(LEFT),
         id,
         fields.startsWith("lost"),
         PathInfo.NOTHING,
@@ -202,6 +207,9 @@ public record SampleStore(Cluster cluster, String doctor, String page, String re
   }
 
   private static ExaminedNode node(NodeInfo member, String fields, List<NodeInfo> members) {
+    if (fields.equals(LEFT)) {
+      return new ExaminedNode(member, Map.of(), List.of(), "it is in c2", 0, "c2");
+    }
     if (!member.online()) {
       return new ExaminedNode(member, Map.of(), List.of(), "refused", 0);
     }

@@ -46,12 +46,15 @@ public final class RivalCluster {
   /** The tick until which another cluster is taken to be adding this node. */
   private long invitedUntil;
 
-  /** The refusals that came from the address of {@link #strayMember}. */
+  /** The refusals by another cluster that came from the addresses of missing members. */
   private final Contacts refusals = new Contacts();
 
-  private int strayMember;
+  private @Nullable Stray stray;
   private boolean contested;
   private long remindAt;
+
+  /** The latest of the {@link #refusals}: the node that has answered at a member's address. */
+  private record Stray(Identity node, int member) {}
 
   /** A series of contacts with one other cluster. */
   private final class Contacts {
@@ -152,7 +155,7 @@ public final class RivalCluster {
     if (context.identity().isForeign(refused.sender())
         && isMissing(nodeId)
         && refusals.add(refused.sender())) {
-      strayMember = nodeId;
+      stray = new Stray(refused.sender(), nodeId);
       remind();
     }
   }
@@ -216,11 +219,10 @@ public final class RivalCluster {
     if (caller != null) {
       return name(caller) + " expects a member at the address of " + name(context.identity());
     }
-    Identity stray = refusals.confirmed();
-    return stray != null && isMissing(strayMember)
-        ? name(stray)
+    return stray != null && refusals.confirmed() != null && isMissing(stray.member())
+        ? name(stray.node())
             + " answers in place of member "
-            + strayMember
+            + stray.member()
             + " of cluster "
             + NewCluster.hex(context.identity().clusterId())
         : null;

@@ -164,6 +164,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
 
   private ExaminedNode ask(NodeInfo member, ServerAddress server, String clusterId) {
     String failure;
+    String otherCluster = "";
     try {
       ExaminedNode node = ask(server);
       if (node.id() == member.id()
@@ -171,13 +172,16 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
         return new ExaminedNode(member, node.status(), node.members(), "", node.clockAheadMs());
       }
       failure = "%s is node %d of cluster %s".formatted(server, node.id(), node.text("cluster_id"));
+      if (node.id() == member.id()) {
+        otherCluster = node.text("cluster_id");
+      }
     } catch (Failure e) {
       failure =
           e.details().isEmpty()
               ? e.text()
               : String.join("; ", e.details().stream().distinct().toList());
     }
-    return new ExaminedNode(member, Map.of(), List.of(), failure, 0);
+    return new ExaminedNode(member, Map.of(), List.of(), failure, 0, otherCluster);
   }
 
   private ExaminedNode ask(ServerAddress server) throws Failure {

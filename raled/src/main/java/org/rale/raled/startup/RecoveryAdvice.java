@@ -55,7 +55,8 @@ record RecoveryAdvice(NodeConfig config) {
     if (security.secrets().isEmpty() && security.requireAuth()) {
       lines.add(
           "require_auth is on, and other nodes can't prove themselves without a secret: if there"
-              + " are any, first give every node the same shared_secret");
+              + " are any, first give every node the same shared_secret, and reload raled"
+              + " here if it runs");
     } else if (security.secrets().isEmpty()) {
       List<String> strangers = untrusted(former);
       if (!strangers.isEmpty()) {

@@ -27,12 +27,12 @@ import org.rale.request.Response.Failed;
 import org.rale.request.Response.Field;
 
 /** A member as its clients see it, with a membership that tests may change. */
-final class FakeMember implements AutoCloseable {
+public final class FakeMember implements AutoCloseable {
   final int id;
-  volatile long clusterId = 0xc1;
+  public volatile long clusterId = 0xc1;
   volatile String role = "leader";
   volatile Optional<Failed> noStatus = Optional.empty();
-  volatile Optional<Failed> noRead = Optional.empty();
+  public volatile Optional<Failed> noRead = Optional.empty();
   volatile Optional<Failed> noRemove = Optional.empty();
   volatile Optional<Failed> noAdd = Optional.empty();
   final ConcurrentHashMap<Integer, NodeInfo> members = new ConcurrentHashMap<>();
@@ -41,7 +41,7 @@ final class FakeMember implements AutoCloseable {
   private final Thread thread;
   private final CommandParser parser = new CommandParser(1 << 20);
 
-  FakeMember(int id) throws IOException {
+  public FakeMember(int id) throws IOException {
     this.id = id;
     this.socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     member(id, 0x100 + id, "leader", true, false);
@@ -50,7 +50,7 @@ final class FakeMember implements AutoCloseable {
     thread.start();
   }
 
-  MemberAddress server() {
+  public MemberAddress server() {
     return new MemberAddress("127.0.0.1", socket.getLocalPort());
   }
 
