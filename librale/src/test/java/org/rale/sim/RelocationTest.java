@@ -77,6 +77,50 @@ final class RelocationTest {
         machine -> assertThat(recorded(machine.id)).isEqualTo(machine.location()));
   }
 
+  /** Starts node 2 at the address of node 3, which is down. */
+  private Location takeAddressOfNode3() {
+    found(3);
+    Location taken = recorded(3);
+    world.machine(3).crash(true);
+    world.machine(3).moveTo(elsewhere(3));
+    restartAt(2, taken);
+    assertThat(recorded(2)).isEqualTo(Machine.member(2).location());
+    return taken;
+  }
+
+  @Test
+  void S_23_addressOfAnotherMemberIsRefusedUntilThatMemberRunsElsewhere() {
+    Location taken = takeAddressOfNode3();
+    assertThat(warning(1)).contains("is that of member 3", "start node 3 at its new address");
+    Response.Failed failed = failure(ask(2, move(2, taken)));
+    assertThat(failed.detail()).isEqualTo("the address is that of member 3");
+    assertThat(failed.code()).isEqualTo(ErrorCode.TIMEOUT);
+    assertThat(recorded(2)).isEqualTo(Machine.member(2).location());
+
+    world.machine(3).start();
+    settle();
+    assertThat(recorded(2)).isEqualTo(taken);
+    assertThat(recorded(3)).isEqualTo(elsewhere(3));
+  }
+
+  @Test
+  void S_23_addressOfALostMemberIsFreeAfterItsRemoval() {
+    Location taken = takeAddressOfNode3();
+    assertThat(warning(2)).contains("REMOVE 3 if it is permanently lost");
+    assertThat(ask(1, new Request.Remove(3))).isInstanceOf(Response.Removed.class);
+    settle();
+    assertThat(recorded(2)).isEqualTo(taken);
+  }
+
+  @Test
+  void moveOntoARunningMemberDoesNotAdviseItsRemoval() {
+    found(3);
+    world.machine(2).crash(true);
+    settle();
+    assertThat(failure(ask(1, move(2, recorded(3)))).hint())
+        .isEqualTo("give node 2 an address or ports of its own");
+  }
+
   @Test
   void moveCommandsToOneNodeReuniteMembersThatAllMovedAtOnce() {
     found(3);

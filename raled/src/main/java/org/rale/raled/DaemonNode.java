@@ -43,6 +43,7 @@ import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.TrustedHosts;
 import org.rale.raled.security.seal.SealWarmup;
 import org.rale.raled.session.SessionFactory;
+import org.rale.raled.startup.ForeignFile;
 import org.rale.raled.startup.MemberListCheck;
 import org.rale.raled.startup.StartProgress;
 import org.rale.replica.ClusterView;
@@ -187,7 +188,10 @@ public final class DaemonNode implements NodeLifecycle {
     } catch (ClusterDbException e) {
       net.close();
       boolean busy = e.kind() == ClusterDbException.Kind.LOCKED;
-      throw StartException.of(busy ? ExitCode.FAILED : ExitCode.BAD_DATA, e);
+      StartException refusal = StartException.of(busy ? ExitCode.FAILED : ExitCode.BAD_DATA, e);
+      throw e.kind() == ClusterDbException.Kind.FOREIGN
+          ? ForeignFile.explain(refusal, config)
+          : refusal;
     } catch (IOException e) {
       net.close();
       throw new StartException(

@@ -28,6 +28,7 @@ import org.rale.wire.Handshake;
  * <p>The leader appends one membership that differs only in the address. It waits until every
  * member that it is in contact with has dialled the node there (S-23). That proves the address, and
  * keeps out a copy of a running node's disk: a member with a link to the original refuses the copy.
+ * An address that is recorded for another member waits until that member has been found elsewhere.
  *
  * <p>A MOVE is not forwarded, because it may be what lets the members find each other and elect a
  * leader. It passes its address to {@link MemberLocations}, and waits for the result.
@@ -116,6 +117,7 @@ public final class MemberMoves {
     // What was concluded in the last turn may be out of date by now.
     return !context.isViewOld()
         && needsCommand(moved).isEmpty()
+        && occupant(moved).isEmpty()
         && (moved.id() == context.nodeId() || hasShownItsLog(moved))
         && convincedVoters >= context.membership().quorum()
         && unconvinced.stream().noneMatch(this::isInContact);
@@ -133,6 +135,17 @@ public final class MemberMoves {
     return dropsName && !memberLocations.isAsked(moved.id(), moved.location())
         ? Optional.of("a host name is not replaced by an address automatically")
         : Optional.empty();
+  }
+
+  /**
+   * The other member that is recorded at the new address, unless it is moving too, as in a swap.
+   * Otherwise this may be its machine, started with a copy of the moving member's disk.
+   */
+  private Optional<Member> occupant(Member moved) {
+    return context.membership().members().stream()
+        .filter(other -> other.id() != moved.id() && other.location().clashesWith(moved.location()))
+        .filter(other -> memberLocations.moving().stream().noneMatch(it -> it.id() == other.id()))
+        .findFirst();
   }
 
   private static boolean isNumeric(Member member) {
@@ -263,6 +276,13 @@ public final class MemberMoves {
 
   /** What the change is waiting for, as far as this node knows. */
   private Failed delay(Member moved) {
+    Optional<String> noQuorum =
+        context.raft().leaderId() < 0 ? MissingVoters.missing(context) : Optional.empty();
+    // Without a majority, the members may all have moved, and must first find each other.
+    Optional<Member> occupant = noQuorum.isEmpty() ? occupant(moved) : Optional.empty();
+    if (occupant.isPresent()) {
+      return occupied(moved, occupant.get());
+    }
     Optional<String> unasked = needsCommand(moved);
     if (unasked.isPresent()) {
       return notRecorded(
@@ -272,8 +292,6 @@ public final class MemberMoves {
           "if the node has moved for good, run on its machine: ralectrl MOVE --address "
               + moved.host());
     }
-    Optional<String> noQuorum =
-        context.raft().leaderId() < 0 ? MissingVoters.missing(context) : Optional.empty();
     if (noQuorum.isPresent()) {
       return notRecorded(
           moved,
@@ -298,6 +316,21 @@ public final class MemberMoves {
             missing,
             "check that every member can connect to TCP port %s of %s"
                 .formatted(moved.dstorePort(), moved.host()));
+  }
+
+  /** Not a refusal, on which MOVE stops the node: during a swap, the majority may depend on it. */
+  private Failed occupied(Member moved, Member occupant) {
+    boolean runs = occupant.id() == context.nodeId() || isInContact(occupant);
+    return notRecorded(
+        moved,
+        ErrorCode.TIMEOUT,
+        "the address is that of member " + occupant.id(),
+        runs
+            ? "give node " + moved.id() + " an address or ports of its own"
+            : ("if node %d was started there with a copy of its cluster.db then stop it and start"
+                    + " the original; otherwise start node %d at its new address or REMOVE %2$d if"
+                    + " it is permanently lost")
+                .formatted(moved.id(), occupant.id()));
   }
 
   private String absence(Member witness, Member moved) {

@@ -28,7 +28,7 @@ final class Copies {
   /** A copy that has been told stops calling. */
   private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private record Sighting(String text, long nanos) {}
+  private record Sighting(int nodeId, Location original, String text, long nanos) {}
 
   private final PeerLinks links;
   private final PeerTable peers;
@@ -135,7 +135,18 @@ final class Copies {
     if (warning().isEmpty()) {
       log.error("{}", text);
     }
-    last = new Sighting(text, peers.nanos());
+    last = new Sighting(member.nodeId(), recorded, text, peers.nanos());
+  }
+
+  /**
+   * The member is recorded, or has answered, at this location. If the original was seen at another,
+   * the warning is withdrawn: what it calls the copy may be the member by now.
+   */
+  void located(int nodeId, Location at) {
+    Sighting seen = last;
+    if (seen != null && seen.nodeId() == nodeId && !seen.original().equals(at)) {
+      last = null;
+    }
   }
 
   /** The STATUS field {@code copy_warning}, without commas. */

@@ -124,6 +124,7 @@ final class OutboundHandshake extends LinkHandshake {
       dialer.linkOpened();
       links.reports.opened(peer, link);
       links.reportOwnAddress(link.channel);
+      links.copies.located(nodeId, location);
       peers.events().reached(nodeId, location);
       handler.open(link, null);
       links.reports.watchForClose(peer, link);
@@ -206,6 +207,7 @@ final class OutboundHandshake extends LinkHandshake {
     } else {
       dialer.linkOpened();
       links.admit(link);
+      links.copies.located(nodeId, location);
       peers.events().reached(nodeId, location);
     }
   }

@@ -81,6 +81,7 @@ final class PeerLinks implements Dialer.Environment {
     }
     boolean joined = !peers.view().self().inCluster() && next.self().inCluster();
     peers.view(next);
+    next.membership().members().forEach(member -> copies.located(member.id(), member.location()));
     for (Peer peer : peers.all()) {
       Dialer dialer = peer.dialer();
       if (dialer != null && !staysInUse(dialer, peer, next)) {

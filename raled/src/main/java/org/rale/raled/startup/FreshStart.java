@@ -194,7 +194,7 @@ public record FreshStart(
         "--force-new-cluster --confirm " + confirm.toLowerCase(Locale.ROOT), "");
   }
 
-  private static StartException failure(Exception cause) {
+  private StartException failure(Exception cause) {
     if (!(cause instanceof ClusterDbException e)) {
       return new StartException(
           ExitCode.FAILED, String.valueOf(cause.getMessage()), Hint.NONE, cause);
@@ -205,7 +205,10 @@ public record FreshStart(
           case LOCKED -> ExitCode.FAILED;
           case DAMAGED, NOT_OURS, FOREIGN, BACKUP, NEWER_VERSION -> ExitCode.BAD_DATA;
         };
-    return StartException.of(exitCode, e);
+    StartException refusal = StartException.of(exitCode, e);
+    return e.kind() == ClusterDbException.Kind.FOREIGN
+        ? ForeignFile.explain(refusal, config)
+        : refusal;
   }
 
   private void writeNewCluster(FileStorage storage, NewCluster.Source source, String origin)

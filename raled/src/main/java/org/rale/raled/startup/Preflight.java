@@ -111,11 +111,13 @@ public final class Preflight {
     try (ClusterDbFile file = ClusterDbFile.open(path)) {
       int owner = file.identity().nodeId();
       if (!file.isBackup() && owner != config.nodeId()) {
-        throw new StartException(
-            ExitCode.BAD_DATA,
-            "file \"%s\" belongs to node %d, not to node %d"
-                .formatted(path, owner, config.nodeId()),
-            Hint.phrase("correct node_id or path, or move the file away"));
+        throw ForeignFile.explain(
+            new StartException(
+                ExitCode.BAD_DATA,
+                "file \"%s\" belongs to node %d, not to node %d."
+                    .formatted(path, owner, config.nodeId()),
+                Hint.sentence("Correct node_id or path, or move the file away")),
+            config);
       }
     } catch (IOException | ClusterDbException _) {
       // A missing or damaged file names no node, and a restore is the remedy for it.

@@ -90,6 +90,25 @@ final class CopiesTest {
   }
 
   @Test
+  void S_24_warningEndsWhenTheMemberIsRecordedElsewhere() throws Exception {
+    S_24_copyThatStartsBesideTheOriginalIsTold();
+    Membership moved = new Membership(List.of(one.member(), copy.member()));
+    one.transport.publish(
+        new ClusterView(ONE, moved, List.of(), -1, 1, false, Map.of(), List.of(), false));
+    TestNode.until("no warning", () -> one.transport.copyWarning().isEmpty());
+  }
+
+  @Test
+  void S_24_warningEndsWhenTheMemberAnswersElsewhere() throws Exception {
+    S_24_copyThatStartsBesideTheOriginalIsTold();
+    nodes.remove(original);
+    original.close();
+    one.transport.publish(
+        view(Map.of(2, List.of(original.member().location(), copy.member().location()))));
+    TestNode.until("no warning", () -> one.transport.copyWarning().isEmpty());
+  }
+
+  @Test
   void S_24_copyThatWasLinkedFirstIsToldWhenTheOriginalReturns() throws Exception {
     bind(SecuritySettings.OFF);
     start(copy);

@@ -222,6 +222,28 @@ class RecoveryHintsIT {
   }
 
   @Test
+  void S_24_copyOfAnotherMembersFileIsMovedAway() throws Exception {
+    try (Cluster cluster = Cluster.formed(home)) {
+      assertNothingLost(cluster);
+      Daemon owner = cluster.node(2);
+      Daemon node = cluster.node(3);
+      owner.kill9();
+      node.kill9();
+      Files.copy(owner.clusterDb(), node.clusterDb(), REPLACE_EXISTING);
+      String rejoin = "";
+      for (String options : List.of("--force-new-cluster", "--rejoin")) {
+        String refusal = raled(node, options, 3);
+        assertThat(refusal).contains("a copy of node 2's file").doesNotContain("Correct node_id");
+        rejoin = advice(refusal, "Move the copy away .* start raled with (.*)");
+      }
+      Files.move(node.clusterDb(), home.resolve("away"));
+      owner.start();
+      restart(node, rejoin, owner);
+      assertNothingLost(cluster);
+    }
+  }
+
+  @Test
   void S_06_hintsOfANodeWithAnOldFileAndOfADeadMemberRestoreAllThree() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       Daemon leader = cluster.leader();
