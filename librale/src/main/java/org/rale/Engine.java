@@ -108,13 +108,21 @@ final class Engine {
     publishTable();
     long cut = opened.recovered().cutBytes();
     if (cut > 0) {
-      LOG.warn(
-          "cluster.db ended with an incomplete batch, whose {} bytes were cut off. This is normal"
-              + " after a power loss, and loses no acknowledged write. A truncated copy looks the"
-              + " same but can lack acknowledged writes: if the file was copied, stop this node and"
-              + " start it with --rejoin",
-          cut);
+      LOG.warn("{}", tornTailWarning(cut, view.membership().size() > 1));
     }
+  }
+
+  /** An interrupted write, later damage and a truncated copy all leave the same tail. */
+  static String tornTailWarning(long cutBytes, boolean hasOtherMembers) {
+    return "cluster.db ended with an incomplete batch, whose "
+        + cutBytes
+        + " bytes were cut off. Either a write was interrupted, as by a power loss, and was never"
+        + " acknowledged; or the file was damaged or truncated later, and its last changes are"
+        + " lost. "
+        + (hasOtherMembers
+            ? "If the node had stopped cleanly or the file was copied, stop the node and start it"
+                  + " with --rejoin"
+            : "The file names no other member that could have them, so check the latest writes");
   }
 
   /** Starts the transport and the disk thread. Call it once, before the first turn. */

@@ -69,6 +69,14 @@ final class EngineTest {
   }
 
   @Test
+  void tornTailWarningAdmitsALossAndAdvisesARejoinOnlyWithOtherMembers() {
+    assertThat(Engine.tornTailWarning(152, true)).contains("last changes are lost", "--rejoin");
+    assertThat(Engine.tornTailWarning(152, false))
+        .contains("last changes are lost", "check the latest writes")
+        .doesNotContain("--rejoin");
+  }
+
+  @Test
   void exceptionInReplyCallbackDoesNotAffectOtherRequests() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);

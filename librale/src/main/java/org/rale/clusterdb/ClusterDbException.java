@@ -85,8 +85,9 @@ public final class ClusterDbException extends Exception {
             + "If the cluster has other members, they hold the data, and raled --config FILE"
             + " --rejoin brings the node back; by hand, REMOVE "
             + (nodeId == 0 ? "the node" : "node " + nodeId)
-            + ", empty its data directory and ADD it again. Never put an older"
-            + " copy of the file back while other members run: it may have forgotten a vote.",
+            + ", empty its data directory and ADD it again. Never put an older copy of the file"
+            + " back while other members run: it may have forgotten a vote. If the node was the"
+            + " only member, restore a backup with raled --config FILE --restore BACKUP.",
         offset);
   }
 

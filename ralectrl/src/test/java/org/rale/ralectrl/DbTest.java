@@ -113,9 +113,11 @@ class DbTest {
     Path file = file(SampleFiles.torn(SampleFiles.log()));
     Program.Run check = db("check", file);
     assertThat(check.out())
-        .startsWith("verdict         sound\n")
+        .startsWith("verdict         sound up to a torn tail\n")
         .endsWith("torn tail       48 bytes: truncated at the next start\n");
-    assertThat(check.err()).contains("If this is a copy, compare its size with the original's");
+    assertThat(check.err())
+        .contains("a write was interrupted", "or the file was damaged", "last changes are lost")
+        .contains("If this is a copy, compare its size with the original's");
     assertThat(check.exit()).isZero();
     assertThat(db("check -o json", file).out())
         .contains("\"verdict\":\"sound\"", "\"torn_bytes\":48}");

@@ -37,7 +37,9 @@ class DaemonNodeTest {
                               + " and raled --config FILE --rejoin brings the node back; by hand,"
                               + " REMOVE node 1, empty its data directory and ADD it again. Never"
                               + " put an older copy of the file back while other members run: it"
-                              + " may have forgotten a vote. \"ralectrl DB check "
+                              + " may have forgotten a vote. If the node was the only member,"
+                              + " restore a backup with raled --config FILE --restore BACKUP."
+                              + " \"ralectrl DB check "
                               + dir.resolve("cluster.db")
                               + "\" shows what is still readable."));
     }

@@ -42,6 +42,8 @@ public final class Failures {
 
   /** For a read that this node's table could answer only wrongly, or never. */
   public static Failed faultyLog(int nodeId, LogFault fault) {
+    String oldData =
+        "a machine was reverted to a snapshot or an old copy of a cluster.db was put back";
     return new Failed(
         ErrorCode.NO_LEADER,
         "node "
@@ -50,7 +52,10 @@ public final class Failures {
               case REVERTED -> " has lost writes that it had acknowledged";
               case FORKED -> " has committed other entries than its leader";
             },
-        "a machine was reverted to a snapshot or an old copy of a cluster.db was put back",
+        switch (fault) {
+          case REVERTED -> oldData + " or the end of this node's cluster.db was damaged";
+          case FORKED -> oldData;
+        },
         "ask another node; if that has the right data then stop raled here and move cluster.db away"
             + " and run raled --rejoin --server HOST:PORT",
         0);

@@ -7,6 +7,7 @@ import static org.rale.dstore.Origin.NONE;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -15,12 +16,19 @@ import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
+import org.rale.raft.LogFault;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
 final class FailuresTest {
   private static final Bytes KEY = Bytes.utf8("k");
+
+  @Test
+  void lostWritesMayComeFromDamage() {
+    assertThat(Failures.faultyLog(3, LogFault.REVERTED).detail())
+        .contains("snapshot", "old copy", "damaged");
+  }
 
   static Stream<Arguments> unknownOutcomes() {
     String key = "read the key before you write again";

@@ -25,7 +25,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
   String text() {
     StringBuilder text = new StringBuilder(1024);
     ClusterDbException damage = survey.damage();
-    field(text, "verdict", damage == null ? "sound" : "damaged at byte " + damage.offset());
+    field(text, "verdict", verdict());
     field(text, "file", path + ", " + Count.of(file.size(), "byte"));
     if (daemon.isPresent()) {
       field(text, "open in", "raled%s: the contents may still change".formatted(process()));
@@ -50,6 +50,15 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
       field(text, "torn tail", tornTail());
     }
     return text.substring(0, text.length() - 1);
+  }
+
+  private String verdict() {
+    ClusterDbException damage = survey.damage();
+    if (damage != null) {
+      return "damaged at byte " + damage.offset();
+    }
+    // An interrupted write can't be told from later damage to the last batch.
+    return survey.reach().cutBytes() > 0 && daemon.isEmpty() ? "sound up to a torn tail" : "sound";
   }
 
   private void header(StringBuilder text) {

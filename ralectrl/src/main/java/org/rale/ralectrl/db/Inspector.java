@@ -65,8 +65,10 @@ public final class Inspector {
       throwIfDamaged(survey);
       if (survey.reach().cutBytes() > 0 && daemon.isEmpty()) {
         output.note(
-            "the file ends with an incomplete batch, caused by a power loss or a truncated"
-                + " copy. If this is a copy, compare its size with the original's");
+            "the file ends with an incomplete batch. Either a write was interrupted, as by a power"
+                + " loss, and was never acknowledged; or the file was damaged or truncated later,"
+                + " and its last changes are lost. If this is a copy, compare its size with the"
+                + " original's");
       }
     }
   }

@@ -216,6 +216,23 @@ class FreshStartTest {
   }
 
   @Test
+  void hintsOfADamagedFileLeadToARestoredBackup() throws Exception {
+    aNodeOfThree();
+    byte[] damaged = bytes();
+    damaged[4096 + 30] ^= 4;
+    Files.write(data.resolve("cluster.db"), damaged);
+    assertThat(run(null, "--force-new-cluster")).isEqualTo(ExitCode.BAD_DATA);
+    assertThat(err()).contains("only member, restore a backup", "--restore BACKUP");
+
+    // Only this step can check that the backup's cluster does not work any more.
+    String backup = backup().toString();
+    assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
+    assertThat(err()).contains("add --replace");
+    assertThat(run(null, "--restore", backup, "--replace")).isZero();
+    assertThat(newCluster().table().size()).isPositive();
+  }
+
+  @Test
   void forceNewClusterAbortsOnAnyOtherAnswer() throws Exception {
     aNodeOfThree();
     byte[] before = bytes();

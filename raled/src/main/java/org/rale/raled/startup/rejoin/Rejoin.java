@@ -221,7 +221,9 @@ public final class Rejoin {
           ExitCode.FAILED,
           "it is the only member of its cluster, so no other node has the data. cluster.db is"
               + " unchanged",
-          Hint.clause("\"ralectrl DB check\" says what is readable in it"));
+          Hint.clause(
+              "\"ralectrl DB check\" says what is readable in it, and raled --restore BACKUP"
+                  + " restores a backup"));
     }
     throw refusal(
         ExitCode.USAGE,
