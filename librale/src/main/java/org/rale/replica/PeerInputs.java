@@ -146,9 +146,7 @@ final class PeerInputs {
     if (message instanceof Message.AppendRequest append && !context.heap.admits(append)) {
       return;
     }
-    if (message instanceof Message.PreVoteResponse answer) {
-      cutOff.heard(from, answer);
-    }
+    cutOff.heard(from, message);
     context.ask(new Input.Received(from, message));
   }
 

@@ -150,6 +150,19 @@ final class CutOffFromLeaderTest {
   }
 
   @Test
+  void peerThatCampaignsNoLongerCountsAsHearingALeader() {
+    for (Message campaign :
+        List.of(
+            new Message.PreVoteRequest(2, 3, 10, 2),
+            new Message.VoteRequest(3, 10, 2, false, 103))) {
+      ManualReplica node = cutOff();
+      node.hear(3, campaign);
+      node.ticks(1);
+      assertThat(node.answer(node.submit(GET))).as("%s", campaign).isNull();
+    }
+  }
+
+  @Test
   void forwardingResumesWhenLeaderIsHeardAgain() {
     ManualReplica node = cutOff();
     node.link(2);

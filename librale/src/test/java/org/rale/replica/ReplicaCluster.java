@@ -44,6 +44,9 @@ final class ReplicaCluster {
   private final Map<Integer, Node> nodes = new TreeMap<>();
   private final Set<Integer> cut = new HashSet<>();
 
+  /** The budget of the nodes that are started from now on. */
+  long applyBytesATurn = 1 << 20;
+
   static Member member(int id) {
     return member(id, 100 + id, true);
   }
@@ -78,7 +81,7 @@ final class ReplicaCluster {
                   56 << 20,
                   RewriteLimits.DEFAULT,
                   HistoryLimits.DEFAULT,
-                  1 << 20,
+                  applyBytesATurn,
                   4 << 20,
                   FairnessLimits.DEFAULT,
                   128 << 10,

@@ -3,6 +3,7 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.replica.ReplicaCluster.member;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -12,7 +13,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Lack;
 import org.rale.dstore.DStore;
+import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
+import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
 import org.rale.raft.Membership;
 import org.rale.raft.SnapshotMeta;
@@ -41,7 +44,7 @@ final class SilentNodeTest {
     }
   }
 
-  private final ReplicaCluster cluster = new ReplicaCluster();
+  private ReplicaCluster cluster = new ReplicaCluster();
   private int leader;
   private int own;
   private int other;
@@ -127,6 +130,30 @@ final class SilentNodeTest {
     pass(100);
     assertThat(((Response.Events) ask(node, watch, 100)).changes()).hasSize(1);
     assertThat(((Response.Events) ask(node, watch(), 100)).changes()).isEmpty();
+  }
+
+  @Test
+  void S_12_longDeletionIsNotTakenForNoChange() {
+    cluster = new ReplicaCluster();
+    // A turn deletes one key.
+    cluster.applyBytesATurn = 256;
+    elect();
+    for (int batch = 0; batch < 30; batch++) {
+      List<Step> puts = new ArrayList<>();
+      for (int key = 0; key < 100; key++) {
+        puts.add(new Step.Put(Bytes.utf8("k" + batch + "/" + key), 0, KEY, false));
+      }
+      assertThat(ask(node, change(puts), 3_000)).isInstanceOf(Response.NestedTxn.class);
+    }
+    pass(20);
+    long watching = node.submit(watch(), 10 * (NOTICED + 100));
+    node.submit(change(List.of(new Step.Delete(KeyRange.ALL, false))), 60_000);
+
+    assertThat(await(node, watching, NOTICED + 100)).isInstanceOf(Failed.class);
+  }
+
+  private static Request change(List<Step> steps) {
+    return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(steps)));
   }
 
   @ParameterizedTest

@@ -41,12 +41,21 @@ public final class CutOff {
     this.context = context;
   }
 
-  /** Takes note of an answer to this node's request for a pre-vote. */
-  public void heard(int from, Message.PreVoteResponse answer) {
-    hearLeader.remove(from);
-    if (answer.denial() == Denial.LEADER_HEARD) {
-      hearLeader.put(from, context.now());
+  /** Takes note of what a message says about its sender's contact with a leader. */
+  public void heard(int from, Message message) {
+    if (message instanceof Message.PreVoteResponse answer) {
+      hearLeader.remove(from);
+      if (answer.denial() == Denial.LEADER_HEARD) {
+        hearLeader.put(from, context.now());
+      }
+    } else if (isCampaign(message)) {
+      // This node asks no more while it waits for that election, so the old answer would stay.
+      hearLeader.remove(from);
     }
+  }
+
+  private static boolean isCampaign(Message message) {
+    return message instanceof Message.PreVoteRequest || message instanceof Message.VoteRequest;
   }
 
   public void tick() {

@@ -72,7 +72,10 @@ public final class FreshnessProbe {
    * @param watched whether some watches are waiting
    */
   public void tick(boolean watched) {
-    if (stage == Stage.APPLYING && context.store().appliedIndex() >= readIndex) {
+    // Watches learn of a large deletion only when it is finished.
+    if (stage == Stage.APPLYING
+        && context.store().appliedIndex() >= readIndex
+        && !context.store().isUnfinished()) {
       stage = Stage.IDLE;
       freshAt = askedAt;
     }
