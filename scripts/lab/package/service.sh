@@ -20,6 +20,7 @@ service() {
   contents "$primary"
   separation "$primary"
   upgrade "$primary"
+  refused_java_option "$primary"
   restart_and_reload "$primary"
   reboot "$standby"
   purge "$primary" "$standby"
@@ -73,6 +74,25 @@ upgrade() {
   inserts_go_on
   [[ $(configuration "$1") == "$checksum" ]] || fail 'the upgrade changed the configuration'
   [[ $(start_time "$1") == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
+}
+
+refused_java_option() {
+  local unit before file started
+  say "an option that Java refuses halts the upgrade before its service is restarted"
+  started=$(start_time "$1")
+  for unit in raled rale-pg; do
+    before=$(main_pid "$1" $unit) file=$work/machines/$1/etc/systemd/system/$unit.service.d/java.conf
+    install -D -m 644 /dev/stdin "$file" <<<$'[Service]\nEnvironment=JAVA_TOOL_OPTIONS=-XX:+UseConcMarkSweepGC'
+    logged "$1" systemctl daemon-reload
+    refused "$unit.service would not start" at "$1" apt-get -q -y install --reinstall "$package"
+    [[ $(main_pid "$1" $unit) == "$before" ]] || fail "$unit was restarted with an option that Java refuses"
+    rm "$file"
+    logged "$1" systemctl daemon-reload
+    logged "$1" dpkg --configure -a
+    within 30 current "$1" $unit
+  done
+  inserts_go_on
+  [[ $(start_time "$1") == "$started" ]] || fail 'the halted upgrade restarted PostgreSQL'
 }
 
 restart_and_reload() {
