@@ -94,12 +94,11 @@
 
     <!-- The checks of Error Prone that are off, and why.
          AnnotateFormatMethod, DoNotCallSuggester: they ask for Error Prone's own annotations, which are not on our class path.
-         IfChainToSwitch: Java links each switch over types at its first use; see docs/dev/ARCHITECTURE.md.
          InlineFormatString: a long query or file reads better as a named constant.
          MissingSummary: a record's Javadoc often needs only @param tags.
          MixedMutabilityReturnType: it objects to returning List.of() early, and asks for Guava's collections.
          StringSplitter: it asks for Guava's Splitter or a redundant limit. -->
-    <errorprone.args>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:IfChainToSwitch:OFF -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:StringSplitter:OFF</errorprone.args>
+    <errorprone.args>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:IfChainToSwitch:ERROR -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:StringSplitter:OFF</errorprone.args>
 
     <!-- Any warning stops the build; see the profile newer-javac. -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>

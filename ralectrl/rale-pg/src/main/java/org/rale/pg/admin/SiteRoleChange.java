@@ -247,23 +247,23 @@ public final class SiteRoleChange implements AutoCloseable {
     List<SiteReply> local = yardstick.await();
     Set<Address> lost = SecondOpinion.lostServers(cluster);
     SiteSwitch basis = new SiteSwitch(cluster, remote.await(lost, FOR_LOST_SERVER));
-    if (kind == Kind.DEMOTE_BY_FORCE) {
-      return new Reading(basis, List.of(), basis.demote(true));
-    } else if (kind == Kind.CONFIRM) {
-      return new Reading(basis, local, basis.confirm());
-    } else if (kind == Kind.BEGIN_DRILL) {
-      return new Reading(basis, local, consent.beginDrill(basis.drills()));
-    } else if (kind == Kind.END_DRILL) {
-      return new Reading(basis, List.of(), basis.drills().end());
-    }
-    // This machine's own delay must not pass for the silence of a site that writes.
-    boolean doubtful =
-        basis.heard().missing().stream().anyMatch(each -> !lost.contains(each.address()));
-    if (yardstick.wasSlow() && doubtful && rounds < SiteSurvey.MAX_SLOW_ROUNDS) {
-      return read(consent);
-    }
-    SiteSwitch.Verdict verdict = basis.promoteByForce(consent.acceptsBothWrite());
-    return new Reading(basis, local, withAgentsView(verdict, basis, admin::next, agentsNotice));
+    return switch (kind) {
+      case DEMOTE_BY_FORCE -> new Reading(basis, List.of(), basis.demote(true));
+      case CONFIRM -> new Reading(basis, local, basis.confirm());
+      case BEGIN_DRILL -> new Reading(basis, local, consent.beginDrill(basis.drills()));
+      case END_DRILL -> new Reading(basis, List.of(), basis.drills().end());
+      case PROMOTE_BY_FORCE -> {
+        // This machine's own delay must not pass for the silence of a site that writes.
+        boolean doubtful =
+            basis.heard().missing().stream().anyMatch(each -> !lost.contains(each.address()));
+        if (yardstick.wasSlow() && doubtful && rounds < SiteSurvey.MAX_SLOW_ROUNDS) {
+          yield read(consent);
+        }
+        SiteSwitch.Verdict verdict = basis.promoteByForce(consent.acceptsBothWrite());
+        yield new Reading(basis, local, withAgentsView(verdict, basis, admin::next, agentsNotice));
+      }
+      case DEMOTE, PROMOTE -> throw new IllegalStateException("a planned switch is decided above");
+    };
   }
 
   /** Waits for the next state of the cluster. */
