@@ -34,6 +34,27 @@ final class ConnectionGateTest {
     assertThat(tcp.enter()).isEqualTo(Verdict.LATE);
   }
 
+  @Test
+  void S_29_halfOfTheLateConnectionsMayStay() {
+    ConnectionGate gate = new ConnectionGate(1, 4, new Semaphore(1));
+    assertThat(gate.takeReserve()).isTrue();
+    assertThat(gate.takeReserve()).isTrue();
+    assertThat(gate.takeReserve()).isFalse();
+    gate.giveReserve();
+    assertThat(gate.takeReserve()).isTrue();
+  }
+
+  @Test
+  void usageIsMeasuredAgainstTheLowerLimit() {
+    Semaphore slots = new Semaphore(4);
+    ConnectionGate gate = new ConnectionGate(10, 1, slots);
+    assertThat(gate.enter()).isEqualTo(Verdict.SERVE);
+    assertThat(gate.usage()).isEqualTo(new ConnectionGate.Usage(1, 4));
+    assertThat(gate.usage().share()).isEqualTo(0.25);
+    assertThat(new ConnectionGate(2, 1, slots).usage().limit()).isEqualTo(2);
+    assertThat(new ConnectionGate(2, 1, new Semaphore(0)).usage().share()).isOne();
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {100, 128, 160, 256, 1_024, 4_096, 65_536})
   void clientConnectionLimitsLeaveFileDescriptorsReservedForTheNode(int descriptors) {

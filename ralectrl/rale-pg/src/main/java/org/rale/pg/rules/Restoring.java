@@ -252,7 +252,9 @@ final class Restoring implements AgentRole {
     // The replayed position of a delayed standby says nothing about the commits that it has.
     boolean endIsKnown =
         !standby.delayed() || standby.walEnd() != 0 || standby.upstream().detached();
-    boolean strayed = hasFollowedOtherSite(seen);
+    // A database that was restored by hand may begin its timeline before the promotion.
+    boolean strayed =
+        !restore.equals(BY_HAND) && hasFollowedOtherSite(seen.cluster(), seen.data().wal());
     positionIsFinal = recovery.detach(seen, standby) && endIsKnown && !byHand && !strayed;
     Position own = new Position(seen.position().timeline(), standby.replayable());
     if (isChosen(seen)) {
@@ -288,13 +290,9 @@ final class Restoring implements AgentRole {
    * Returns whether this server has missed its site's promotion, and has since got a timeline of
    * the other site that is higher than one of this site's. It would win the comparison.
    */
-  private boolean hasFollowedOtherSite(Observation seen) {
-    ClusterState cluster = seen.cluster();
+  static boolean hasFollowedOtherSite(ClusterState cluster, Wal wal) {
     Site site = cluster.site();
-    Wal wal = seen.data().wal();
-    // A database that was restored by hand may begin its timeline before the promotion.
-    if (restore.equals(BY_HAND)
-        || site.hasBegun(wal.end().timeline())
+    if (site.hasBegun(wal.end().timeline())
         || wal.forks().stream().anyMatch(fork -> site.hasBegun(fork.timeline()))) {
       return false;
     }
