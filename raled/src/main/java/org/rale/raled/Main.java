@@ -315,7 +315,11 @@ public record Main(
         allowOtherClusterOnce(rejoin, options, file, config.dataDirectory())
             .ifPresent(warning -> warn(warning, logs));
       }
+      if (rejoin != null && config.keyDirectory().isPresent()) {
+        rejoin.assumeTokens();
+      }
       if (rejoin != null && options.exitWhenDone) {
+        rejoin.requireAgreement();
         var _ = rejoin.done().thenRun(() -> node.requestStop(true));
       }
       int code =

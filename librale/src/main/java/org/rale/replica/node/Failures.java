@@ -37,7 +37,8 @@ public final class Failures {
     return Failed.of(
         ErrorCode.NOT_MEMBER,
         "node " + nodeId + " was removed from its cluster",
-        "ask another node, or ADD this one again");
+        "ask another node, or ADD this one again; in a cluster made by INIT it needs JOIN instead:"
+            + " see \"Remove a node\" in operate/OPERATIONS.md");
   }
 
   /** For a read that this node's table could answer only wrongly, or never. */

@@ -86,4 +86,9 @@ final class FailuresTest {
     return new StoreCommand.NestedTxn(
         NONE, new Step.Branch(List.of(new Step.Delete(range, /* previous= */ false))));
   }
+
+  @Test
+  void removedNodeNamesTheWayBackForBothKindsOfCluster() {
+    assertThat(Failures.removed(3).hint()).contains("ADD this one again", "INIT it needs JOIN");
+  }
 }

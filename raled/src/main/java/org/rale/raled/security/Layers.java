@@ -3,6 +3,7 @@ package org.rale.raled.security;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.AttributeKey;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
@@ -54,6 +55,13 @@ public record Layers(SecurityContext security) {
     return cause instanceof SealException
         ? Optional.of(String.valueOf(cause.getMessage()))
         : TlsFailure.reason(cause);
+  }
+
+  /** Whether a layer has failed although the other side has answered. */
+  public static boolean isDisagreement(Throwable cause) {
+    return cause instanceof SealException seal
+        ? !seal.isTimeout()
+        : !(cause instanceof SslHandshakeTimeoutException) && reason(cause).isPresent();
   }
 
   /** The layer that has failed, if there is a {@link #reason}. */

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -48,6 +49,9 @@ import org.rale.raled.FakeNode;
 import org.rale.raled.Main;
 import org.rale.raled.OwnAddress;
 import org.rale.raled.process.ExitCode;
+import org.rale.raled.startup.rejoin.FakeMember;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
 import org.rale.wire.Identity;
 
 /** --restore and --force-new-cluster, up to the start of the node. */
@@ -134,9 +138,12 @@ class FreshStartTest {
 
   /** The file of node 1 of three, with one key at revision 2. */
   private void aNodeOfThree() throws Exception {
+    aNodeBeside(member(2, true));
+  }
+
+  private void aNodeBeside(Member second) throws Exception {
     Membership three =
-        new Membership(
-            List.of(member(1, true), member(2, true), member(3, false), member(4, true)));
+        new Membership(List.of(member(1, true), second, member(3, false), member(4, true)));
     StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"));
     try (FileStorage storage = FileStorage.open(data);
         ClusterDb db = ClusterDb.open(storage, 1, new SplittableRandom(1)).db()) {
@@ -349,6 +356,76 @@ class FreshStartTest {
     assertThat(run(null, "--restore", backup)).isZero();
   }
 
+  private static final Optional<Failed> NO_LEADER =
+      Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader"));
+
+  /** Makes the server node 2 of the old cluster, in this node's file and in backups. */
+  private void aNodeBeside(FakeMember other) throws Exception {
+    other.clusterId = OLD;
+    Member second = new Member(2, "node2", "127.0.0.1", 2, other.server().port(), 92, true);
+    backedUp = List.of(second);
+    aNodeBeside(second);
+  }
+
+  private String refusalOf(String... options) {
+    assertThat(run(null, options)).as(err()).isEqualTo(ExitCode.USAGE);
+    return err();
+  }
+
+  @Test
+  void restoreAdvisesReplaceOnlyIfTheListedNodesDoNotWork() throws Exception {
+    String backup = backup().toString();
+    try (FakeMember other = new FakeMember(2)) {
+      configure(
+          "cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:2:%d\n"
+              .formatted(other.server().port()));
+      assertThat(refusalOf("--restore", backup))
+          .contains("still works", "--rejoin --server " + other.server())
+          .doesNotContain("--replace");
+      other.noRead = NO_LEADER;
+      assertThat(refusalOf("--restore", backup)).contains("add --replace");
+    }
+  }
+
+  @Test
+  void restoreOverAFileAdvisesReplaceOnlyIfItsClusterDoesNotWork() throws Exception {
+    try (FakeMember other = new FakeMember(2)) {
+      aNodeBeside(other);
+      String backup = backup().toString();
+      assertThat(refusalOf("--restore", backup))
+          .contains("still works", "--rejoin --server " + other.server())
+          .doesNotContain("--replace");
+      other.clusterId = OLD + 1;
+      assertThat(refusalOf("--restore", backup)).contains("--replace").doesNotContain("works");
+      other.clusterId = OLD;
+      other.noRead = NO_LEADER;
+      assertThat(refusalOf("--restore", backup)).contains("--replace").doesNotContain("works");
+    }
+  }
+
+  @Test
+  void restoreOverAFileDoesNotAdviseRejoiningTheClusterOfAForeignBackup() throws Exception {
+    try (FakeMember other = new FakeMember(2)) {
+      aNodeBeside(other);
+      other.clusterId = OLD + 1;
+      assertThat(refusalOf("--restore", backupOf(OLD + 1, 5).toString()))
+          .contains("already exists")
+          .doesNotContain("--rejoin --server " + other.server());
+    }
+  }
+
+  @Test
+  void forceNewClusterAdvisesConfirmOnlyIfTheClusterDoesNotWork() throws Exception {
+    try (FakeMember other = new FakeMember(2)) {
+      aNodeBeside(other);
+      assertThat(refusalOf("--force-new-cluster"))
+          .contains("the majority is not lost", "--rejoin --server " + other.server())
+          .doesNotContain("--confirm");
+      other.noRead = NO_LEADER;
+      assertThat(refusalOf("--force-new-cluster")).contains("--confirm " + OLD_ID);
+    }
+  }
+
   private String restoredWith(String settings) throws Exception {
     configure(settings);
     assertThat(run(null, "--restore", backup().toString(), "--replace", "--exit-when-done"))
@@ -374,7 +451,7 @@ class FreshStartTest {
                 "cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:192.0.2.2:7400:7401\n"))
         .contains(" trusted_networks = 2001:db8::3\n");
     assertThat(restoredWith("require_auth = on\n"))
-        .contains("the same shared_secret")
+        .contains("the same shared_secret, and reload raled")
         .doesNotContain("trusted_networks");
     Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-------"));
     String secret = "shared_secret = a secret that is long enough for all\n";

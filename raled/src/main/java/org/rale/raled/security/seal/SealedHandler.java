@@ -108,7 +108,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
         TIMEOUT_MS,
         () -> {
           if (ctx.channel().attr(SESSION).get() == null) {
-            fail(ctx, new SealException("it did not finish the handshake in time"));
+            fail(ctx, SealException.timeout("it did not finish the handshake in time"));
           }
         });
   }

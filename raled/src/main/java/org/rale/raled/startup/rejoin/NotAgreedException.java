@@ -2,6 +2,7 @@ package org.rale.raled.startup.rejoin;
 
 import java.io.IOException;
 import org.rale.raled.auth.Access;
+import org.rale.raled.security.Layers;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
@@ -20,11 +21,17 @@ final class NotAgreedException extends IOException {
     NO_LEADER,
     /** The member has given another reason. */
     OTHER,
+    /** The server has answered, but the handshake of TLS or of the secret has failed. */
+    HANDSHAKE,
     /** No member has answered. */
     SILENCE;
 
     static Obstacle of(IOException failure) {
-      return failure instanceof NotAgreedException answer ? answer.obstacle : SILENCE;
+      if (failure instanceof NotAgreedException answer) {
+        return answer.obstacle;
+      }
+      Throwable cause = failure.getCause();
+      return cause != null && Layers.isDisagreement(cause) ? HANDSHAKE : SILENCE;
     }
   }
 
@@ -43,5 +50,13 @@ final class NotAgreedException extends IOException {
       obstacle = Obstacle.NO_LEADER;
     }
     return new NotAgreedException(obstacle, refusal.text());
+  }
+
+  /** For a refused STATUS. Its hint to log in or to add a user is meant for clients. */
+  static NotAgreedException ofStatus(Failed refusal) {
+    NotAgreedException whole = of(refusal);
+    return whole.obstacle == Obstacle.CREDENTIALS
+        ? new NotAgreedException(Obstacle.CREDENTIALS, refusal.message())
+        : whole;
   }
 }

@@ -68,6 +68,8 @@ public final class Rejoin {
 
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private boolean anyCluster;
+  private boolean needsAgreement;
+  private boolean byToken;
 
   /** The cluster that {@link #enter} asks; null if the node need not be added. */
   private MembershipCheck.@Nullable Verdict toEnter;
@@ -75,8 +77,9 @@ public final class Rejoin {
   /**
    * How long to wait for the cluster's agreement.
    *
-   * @param healthy for a node whose file is undamaged. It starts with that file if no member
-   *     answers: when all nodes start at once, none can wait for the others.
+   * @param healthy for a node whose file is undamaged. Without {@link #requireAgreement}, it starts
+   *     with that file if no member answers: when all nodes start at once, none can wait for the
+   *     others.
    */
   public record Timeouts(Duration normal, Duration healthy) {
     public static final Timeouts DEFAULT =
@@ -102,6 +105,19 @@ public final class Rejoin {
    */
   public void allowOtherCluster() {
     anyCluster = true;
+  }
+
+  /**
+   * Makes {@link #prepare} fail unless the cluster answers, even if the file is intact. For a
+   * command whose exit code is its answer.
+   */
+  public void requireAgreement() {
+    needsAgreement = true;
+  }
+
+  /** Declares that the node's keys are those of INIT or JOIN, so that hints may advise JOIN. */
+  public void assumeTokens() {
+    byToken = true;
   }
 
   /** Completes when the node is a voting member again, or turns out not to need any of this. */
@@ -281,8 +297,12 @@ public final class Rejoin {
     }
   }
 
-  /** After a restore, two nodes that started with their files would revive the old cluster. */
   private boolean mayStartAlone(LocalData own, IOException failure) {
+    return !needsAgreement && isUsable(own, failure);
+  }
+
+  /** After a restore, two nodes that started with their files would revive the old cluster. */
+  private boolean isUsable(LocalData own, IOException failure) {
     return own.isIntact()
         && own.inCluster()
         && !anyCluster
@@ -293,30 +313,37 @@ public final class Rejoin {
       LocalData own, Optional<RejoinNote> note, IOException failure) throws StartException {
     String reason = failure.getMessage();
     if (mayStartAlone(own, failure)) {
-      log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
+      log.warn(
+          "cluster.db is intact: starting with it, although no member has confirmed it ({})",
+          reason);
       return false;
     }
+    Obstacle obstacle = Obstacle.of(failure);
+    // The others may lack this node's vote, so their majority must not be declared lost.
+    String remedy =
+        isUsable(own, failure) && (obstacle == Obstacle.NO_LEADER || obstacle == Obstacle.SILENCE)
+            ? "Its cluster.db is intact, so start it without --rejoin. If STATUS then advises a"
+                + " rejoin, repeat the command"
+            : remedy(obstacle, mayBeFirstStart(own, note));
     throw refusal(
         ExitCode.FAILED,
         "the cluster did not agree. Its data is unchanged. (" + reason + ")",
-        Hint.sentence(remedy(Obstacle.of(failure), mayBeFirstStart(own, note))));
+        Hint.sentence(remedy));
   }
 
   /**
    * Never advises a forced cluster on this node. Its file is unusable or is being given up, and the
    * others may only be out of its reach.
    */
-  private static String remedy(Obstacle obstacle, boolean mayBeFirstStart) {
+  private String remedy(Obstacle obstacle, boolean mayBeFirstStart) {
     return switch (obstacle) {
       case NOT_YET_MISSED -> "Repeat the command when LIST shows this node offline";
       case ID_ONLINE ->
           "If this node has just stopped, repeat the command. Otherwise keep that member, and give"
               + " this node an unused node_id";
       case ADDRESS -> "Change trusted_networks there as the refusal says, and repeat the command";
-      case CREDENTIALS ->
-          "--rejoin needs the shared_secret, or TLS with a certificate for a member's address."
-              + " Without them, let an administrator REMOVE this node if LIST shows it. Only then"
-              + " start it with an empty data directory, and have it added with ADD";
+      case CREDENTIALS -> CredentialAdvice.afterRefusal(security.settings());
+      case HANDSHAKE -> CredentialAdvice.afterHandshake(byToken);
       case NO_LEADER ->
           "Bring a majority of the others up and try again. If too few can return, see \"The"
               + " majority is lost\" in repair/STORE_REPAIR.md";

@@ -61,7 +61,7 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
 
   private static IOException refusal(Response reply) {
     return reply instanceof Response.Failed failed
-        ? NotAgreedException.of(failed)
+        ? NotAgreedException.ofStatus(failed)
         : new IOException("it returned no status");
   }
 

@@ -390,11 +390,31 @@ class RejoinTest {
     refused(
         rejoin(leader.server()),
         ExitCode.FAILED,
-        "this request needs a login; log in first) --rejoin needs the shared_secret");
+        "this request needs a login) --rejoin needs the shared_secret");
   }
 
   private static AbstractStringAssert<?> assertRefusalOf(Rejoin rejoin) {
     return assertThatThrownBy(rejoin::prepare).isInstanceOf(StartException.class).message();
+  }
+
+  private Rejoin awaitingAgreement() {
+    Rejoin rejoin = rejoin();
+    rejoin.requireAgreement();
+    return rejoin;
+  }
+
+  @Test
+  void intactFileThatNoMemberHasConfirmedIsNoSuccessIfAgreementIsRequired() throws Exception {
+    makeMember();
+    assertThat(awaitingAgreement().prepare()).isFalse();
+
+    leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader"));
+    assertRefusalOf(awaitingAgreement()).contains("without --rejoin").doesNotContain("majority");
+    leader.noStatus = Optional.of(Failed.of(ErrorCode.FORBIDDEN, "this request needs a login"));
+    refused(awaitingAgreement(), ExitCode.FAILED, "copy a member's secret");
+    assertThat(rejoin().prepare()).isFalse();
+    leader.close();
+    refused(awaitingAgreement(), ExitCode.FAILED, "start it without --rejoin");
   }
 
   private static final Optional<Failed> UNTRUSTED =
