@@ -57,6 +57,12 @@ final class CuttingOver implements AgentRole {
 
   static final Transitions TRANSITIONS =
       Transitions.of("cutover")
+          .report(Waiting.class, "waiting")
+          .report(Pausing.class, "pausing")
+          .report(Stopping.class, "stopping")
+          .report(Converting.class, "converting")
+          .report(Deciding.class, "deciding")
+          .report(Concluding.class, "concluding")
           .allow(List.of(Waiting.class), Pausing.class, "the poolers must be paused")
           .allowFromAny(Stopping.class, "the old database must stop")
           .allowFromAny(Converting.class, "the old database has stopped")

@@ -55,6 +55,10 @@ final class Follower implements AgentRole {
 
   static final Transitions TRANSITIONS =
       Transitions.of("follower")
+          .report(Connecting.class, "connecting")
+          .report(Confirming.class, "confirming")
+          .report(Streaming.class, "streaming")
+          .report(Delayed.class, "delayed")
           .allow(
               List.of(Connecting.class, Delayed.class),
               Confirming.class,

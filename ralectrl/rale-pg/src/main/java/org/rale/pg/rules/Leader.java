@@ -81,6 +81,12 @@ final class Leader implements AgentRole {
 
   static final Transitions TRANSITIONS =
       Transitions.of("leader")
+          .report(Starting.class, "starting")
+          .report(Reserved.class, "reserved")
+          .report(Promoting.class, "promoting")
+          .report(Primary.class, "primary")
+          .report(SwitchingOver.class, "switching-over")
+          .report(Releasing.class, "releasing")
           .allow(List.of(Starting.class), Reserved.class, "a timeline is reserved")
           .allow(List.of(Reserved.class), Promoting.class, "the promotion is requested")
           .allow(

@@ -74,6 +74,13 @@ final class Leaving implements AgentRole {
 
   static final Transitions TRANSITIONS =
       Transitions.of("leaving")
+          .report(Beginning.class, "beginning")
+          .report(Archiving.class, "archiving")
+          .report(Checkpointing.class, "checkpointing")
+          .report(Pausing.class, "pausing")
+          .report(Stopping.class, "stopping")
+          .report(AwaitingStandby.class, "awaiting-standby")
+          .report(Exiting.class, "exiting")
           .allow(
               List.of(Beginning.class),
               Archiving.class,

@@ -41,6 +41,14 @@ import org.slf4j.event.Level;
 final class Roles {
   static final Transitions TRANSITIONS =
       Transitions.of("role")
+          .report(Joining.class, "joining")
+          .report(Follower.class, "follower")
+          .report(Candidate.class, "candidate")
+          .report(Leader.class, "leader")
+          .report(Restoring.class, "restoring")
+          .report(CuttingOver.class, "cutting-over")
+          .report(FollowingSite.class, "following-site")
+          .report(Leaving.class, "leaving")
           .allow(
               List.of(
                   Joining.class,

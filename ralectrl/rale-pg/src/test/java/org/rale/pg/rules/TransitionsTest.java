@@ -38,8 +38,8 @@ final class TransitionsTest {
         String from =
             rule.from().isEmpty()
                 ? "any_" + subject + "([any])"
-                : String.join(" & ", sources(rule));
-        diagram.append("    %s --> %s\n".formatted(from, Transitions.nameOf(rule.to())));
+                : String.join(" & ", sources(table, rule));
+        diagram.append("    %s --> %s\n".formatted(from, table.nameOf(rule.to())));
       }
       diagram.append("  end\n");
     }
@@ -48,8 +48,10 @@ final class TransitionsTest {
 
   @Test
   void everyStateTransitionIsCoveredByAScenario() throws IOException, ReflectiveOperationException {
+    Map<String, Transitions> tables = new TreeMap<>();
     Map<String, List<Transitions.Rule>> untested = new TreeMap<>();
     for (Transitions table : tables()) {
+      tables.put(table.subject(), table);
       untested.put(table.subject(), new ArrayList<>(table.rules()));
     }
     assertThat(untested).hasSize(13);
@@ -58,10 +60,14 @@ final class TransitionsTest {
         EXPECTATION
             .matcher(Files.readString(file))
             .results()
-            .forEach(line ->
+            .forEach(line -> {
+              Transitions table = tables.get(line.group(1));
+              if (table != null) {
                 untested
-                    .getOrDefault(line.group(1), new ArrayList<>())
-                    .removeIf(rule -> isOnPath(rule, line.group(2).split(" -> "))));
+                    .getOrDefault(table.subject(), new ArrayList<>())
+                    .removeIf(rule -> isOnPath(table, rule, line.group(2).split(" -> ")));
+              }
+            });
       }
     }
     assertThat(untested).allSatisfy((subject, rules) -> assertThat(rules).isEmpty());
@@ -77,9 +83,12 @@ final class TransitionsTest {
       if (reported.contains(table.subject())) {
         Set<String> states = new TreeSet<>();
         for (Transitions.Rule rule : table.rules()) {
-          states.addAll(sources(rule));
-          states.add(Transitions.nameOf(rule.to()));
+          states.addAll(sources(table, rule));
+          states.add(table.nameOf(rule.to()));
         }
+        assertThat(table.reported().values())
+            .as("the names that the table of %s declares", table.subject())
+            .containsExactlyInAnyOrderElementsOf(states);
         names.add(table.subject() + ": " + String.join(" ", states));
       }
     }
@@ -93,6 +102,14 @@ final class TransitionsTest {
             "repair: cloning idle queued rewinding",
             "role: candidate cutting-over follower following-site joining leader leaving"
                 + " restoring");
+  }
+
+  @Test
+  void reportedNameDoesNotDependOnTheClass() {
+    record Renamed() {}
+    Transitions table = Transitions.of("leader").report(Renamed.class, "primary");
+    assertThat(new StateMachine<>(new Outbox(new PollSchedule()), table, new Renamed()).name())
+        .isEqualTo("primary");
   }
 
   @Test
@@ -120,18 +137,18 @@ final class TransitionsTest {
     return tables;
   }
 
-  private static boolean isOnPath(Transitions.Rule rule, String[] states) {
+  private static boolean isOnPath(Transitions table, Transitions.Rule rule, String[] states) {
     for (int index = 1; index < states.length; index++) {
-      if (states[index].equals(Transitions.nameOf(rule.to()))
-          && (rule.from().isEmpty() || sources(rule).contains(states[index - 1]))) {
+      if (states[index].equals(table.nameOf(rule.to()))
+          && (rule.from().isEmpty() || sources(table, rule).contains(states[index - 1]))) {
         return true;
       }
     }
     return false;
   }
 
-  private static List<String> sources(Transitions.Rule rule) {
-    return rule.from().stream().map(Transitions::nameOf).toList();
+  private static List<String> sources(Transitions table, Transitions.Rule rule) {
+    return rule.from().stream().map(table::nameOf).toList();
   }
 
   private static void assertDocumented(String page, String text) throws IOException {

@@ -26,7 +26,7 @@ public final class StateMachine<S> {
 
   /** Returns the name of the state, as the log and the manual have it. */
   public String name() {
-    return Transitions.nameOf(state.getClass());
+    return transitions.nameOf(state.getClass());
   }
 
   /** Enters a state for the reason that the table gives. */
@@ -45,7 +45,7 @@ public final class StateMachine<S> {
       String cause = reason != null ? reason : rule.reason();
       out.emit(
           new Action.Transition(
-              transitions.subject(), name(), Transitions.nameOf(next.getClass()), cause));
+              transitions.subject(), name(), transitions.nameOf(next.getClass()), cause));
       transitions.event(next.getClass(), cause).ifPresent(out::emit);
     }
     state = next;

@@ -1,6 +1,8 @@
 package org.rale.pg.rules.cycle;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.rale.pg.rules.model.Action;
@@ -12,9 +14,11 @@ import org.slf4j.event.Level;
  * generates the diagram in docs/dev/ARCHITECTURE.md.
  *
  * @param subject "role", or the name of a procedure
+ * @param reported the names of the states that appear in an agent's report
  * @param events the states whose beginning concerns an operator
  */
-public record Transitions(String subject, List<Rule> rules, List<Event> events) {
+public record Transitions(
+    String subject, Map<Class<?>, String> reported, List<Rule> rules, List<Event> events) {
   /**
    * @param from the states that it may leave; empty for all
    */
@@ -23,11 +27,18 @@ public record Transitions(String subject, List<Rule> rules, List<Event> events) 
   record Event(Class<?> state, Level level, String prefix) {}
 
   public static Transitions of(String subject) {
-    return new Transitions(subject, List.of(), List.of());
+    return new Transitions(subject, Map.of(), List.of(), List.of());
+  }
+
+  /** Names a state for the key node/NAME. Other releases read the name, so it must not change. */
+  public Transitions report(Class<?> state, String name) {
+    Map<Class<?>, String> names = new HashMap<>(reported);
+    names.put(state, name);
+    return new Transitions(subject, Map.copyOf(names), rules, events);
   }
 
   public Transitions allow(List<Class<?>> from, Class<?> to, String reason) {
-    return new Transitions(subject, plus(rules, new Rule(from, to, reason)), events);
+    return new Transitions(subject, reported, plus(rules, new Rule(from, to, reason)), events);
   }
 
   public Transitions allowFromAny(Class<?> to, String reason) {
@@ -36,7 +47,7 @@ public record Transitions(String subject, List<Rule> rules, List<Event> events) 
 
   /** Has the reason logged, after the prefix, whenever this state is entered. */
   public Transitions announce(Class<?> state, Level level, String prefix) {
-    return new Transitions(subject, rules, plus(events, new Event(state, level, prefix)));
+    return new Transitions(subject, reported, rules, plus(events, new Event(state, level, prefix)));
   }
 
   /** Returns the log entry for entering this state, unless the state is an internal one. */
@@ -60,8 +71,14 @@ public record Transitions(String subject, List<Rule> rules, List<Event> events) 
         "invalid transition from " + from.getName() + " to " + to.getName());
   }
 
+  /** Returns the reported name. A state that is only logged is named after its class. */
+  public String nameOf(Class<?> state) {
+    String name = reported.get(state);
+    return name != null ? name : hyphenated(state);
+  }
+
   /** Returns "handing-over" for the state {@code HandingOver}. */
-  public static String nameOf(Class<?> state) {
+  private static String hyphenated(Class<?> state) {
     String type = state.getSimpleName();
     StringBuilder name = new StringBuilder();
     for (int index = 0; index < type.length(); index++) {

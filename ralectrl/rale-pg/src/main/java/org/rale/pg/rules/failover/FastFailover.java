@@ -65,6 +65,10 @@ public final class FastFailover {
 
   static final Transitions TRANSITIONS =
       Transitions.of("failover")
+          .report(Idle.class, "idle")
+          .report(Challenged.class, "challenged")
+          .report(Detached.class, "detached")
+          .report(Fetching.class, "fetching")
           .allowFromAny(Challenged.class, "a standby has challenged the primary")
           .allow(
               List.of(Challenged.class, Fetching.class),

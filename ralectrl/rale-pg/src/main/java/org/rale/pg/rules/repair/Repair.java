@@ -111,6 +111,10 @@ public final class Repair {
 
   static final Transitions TRANSITIONS =
       Transitions.of("repair")
+          .report(Idle.class, "idle")
+          .report(Rewinding.class, "rewinding")
+          .report(Cloning.class, "cloning")
+          .report(Queued.class, "queued")
           .allowFromAny(Rewinding.class, "the server has changes that the primary lacks")
           .allowFromAny(Cloning.class, "the server has no usable data")
           .allow(

@@ -7,7 +7,6 @@ import org.rale.agentkeys.KnownServer;
 import org.rale.agentkeys.Problem;
 import org.rale.agentkeys.ProblemCode;
 import org.rale.pg.rules.cycle.Observation;
-import org.rale.pg.rules.cycle.Transitions;
 import org.rale.pg.rules.model.Data;
 import org.rale.pg.rules.model.Job;
 
@@ -108,7 +107,7 @@ final class RepairTurn {
   }
 
   private static boolean isIn(AgentReport member, Class<? extends Repair.Phase> phase) {
-    return member.agent().state().endsWith("/" + Transitions.nameOf(phase));
+    return member.agent().state().endsWith("/" + Repair.TRANSITIONS.nameOf(phase));
   }
 
   private static List<AgentReport> others(Observation seen) {
