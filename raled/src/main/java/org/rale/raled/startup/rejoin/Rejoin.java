@@ -444,7 +444,7 @@ public final class Rejoin {
     try (MemberClient client = MemberClient.standalone(security)) {
       for (int pauseMs = 0;
           !isStopped(pauseMs);
-          pauseMs = Math.clamp(2 * pauseMs, FIRST_ADD_PAUSE_MS, MAX_ADD_PAUSE_MS)) {
+          pauseMs = Math.clamp(2L * pauseMs, FIRST_ADD_PAUSE_MS, MAX_ADD_PAUSE_MS)) {
         for (MemberAddress server : cluster.servers()) {
           try (VerifiedMember member =
               VerifiedMember.connect(client, server, id, cluster.clusterId())) {
