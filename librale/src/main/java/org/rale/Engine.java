@@ -121,7 +121,7 @@ final class Engine {
         + " lost. "
         + (hasOtherMembers
             ? "If the node had stopped cleanly or the file was copied, stop the node and start it"
-                  + " with --rejoin"
+                + " with --rejoin"
             : "The file names no other member that could have them, so check the latest writes");
   }
 
