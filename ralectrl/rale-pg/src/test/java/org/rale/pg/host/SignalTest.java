@@ -113,8 +113,9 @@ final class SignalTest {
 
   @Test
   void processOfAnotherUserIsAFailure() throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "only root can change the user");
     Process other = start("setpriv", "--reuid=65534", "--bounding-set=-kill", "bash", "-c", IDLE);
-    assumeTrue(other.inputReader().readLine() != null, "only root can change the user");
+    assertThat(other.inputReader().readLine()).isNotNull();
 
     Process sender =
         start(
