@@ -163,6 +163,14 @@ final class CutOffFromLeaderTest {
   }
 
   @Test
+  void otherMessagesLeaveWhatAPeerHasSaidOfTheLeader() {
+    ManualReplica node = cutOff();
+    node.hear(3, new Message.Paused(2, 100));
+    node.ticks(1);
+    assertThat(node.answer(node.submit(GET))).isEqualTo(ELSEWHERE);
+  }
+
+  @Test
   void forwardingResumesWhenLeaderIsHeardAgain() {
     ManualReplica node = cutOff();
     node.link(2);

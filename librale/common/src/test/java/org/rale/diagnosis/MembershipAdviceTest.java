@@ -44,6 +44,13 @@ class MembershipAdviceTest {
   }
 
   @Test
+  void onlyANodeThatRunsIsToldToStopBeforeItFollows() {
+    String told = findings(SampleStore.OFFLINE, SampleStore.LEFT, NO_LEADER).toString();
+    assertThat(told)
+        .contains("run on n1:, commands=[raled --rejoin", "run on n3:, commands=[systemctl stop");
+  }
+
+  @Test
   void clusterThatHasAMajorityIsNotGivenUpForTheOneOfAMemberThatHasLeft() {
     for (String others : List.of("", NO_LEADER)) {
       assertThat(findings(others, SampleStore.LEFT, others).toString())
