@@ -47,11 +47,11 @@ public record Cutover(
 
   /** What becomes of the former database. The names are stored. */
   public enum Method {
-    /** It is kept. */
+    /** The former database is kept. */
     BESIDE,
-    /** It is overwritten. */
+    /** The former database is overwritten. */
     IN_PLACE,
-    /** It is overwritten, but only once a standby that could be promoted has all of it. */
+    /** The former database is overwritten once a standby that could be promoted has all of it. */
     IN_PLACE_WITH_STANDBY
   }
 

@@ -82,9 +82,9 @@ public record EffectiveConfiguration(
   /** Who looks after an {@link Item}. */
   public enum Owner {
     ADMINISTRATOR,
-    /** It is a rule for replication, or comes from an authority that RALE has made. */
+    /** The item is a rule for replication, or comes from an authority that RALE has made. */
     RALE,
-    /** It is a rule that the server has beside the shared ones. */
+    /** The item is a rule that the server has beside the shared ones. */
     SERVER
   }
 

@@ -2,7 +2,7 @@ package org.rale.agentkeys;
 
 /** The values of serve_reads, which says whether load balancers may send reads to a standby. */
 public enum ServeReads {
-  /** It serves them unless it has a delay. */
+  /** The standby serves reads unless it has a delay. */
   AUTO,
   ON,
   OFF;

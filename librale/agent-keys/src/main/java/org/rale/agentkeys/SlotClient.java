@@ -22,7 +22,10 @@ public record SlotClient(State state, long lagBytes) {
     BACKUP,
     STREAMING,
     DISCONNECTED,
-    /** It was following, and has lacked WAL without progress for {@link SlotClient#PATIENCE}. */
+    /**
+     * The client was following, and has lacked WAL without progress for {@link
+     * SlotClient#PATIENCE}.
+     */
     STALLED,
     INVALIDATED,
     /** The state is not reported. */

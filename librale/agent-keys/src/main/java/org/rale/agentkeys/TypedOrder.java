@@ -155,11 +155,11 @@ public sealed interface TypedOrder {
 
   /** How the stanza of a restore was chosen. The names are stored. */
   enum Source {
-    /** It is the one in the cluster's policy. */
+    /** The stanza of the cluster's policy. */
     STORED,
-    /** It is another, which the administrator has named. */
+    /** Another stanza, which the administrator has named. */
     NAMED,
-    /** It is another, which has the cluster's name. */
+    /** Another stanza, which has the cluster's name. */
     GUESSED
   }
 

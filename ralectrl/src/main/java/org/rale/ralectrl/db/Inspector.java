@@ -133,7 +133,7 @@ public final class Inspector {
     } catch (IOException e) {
       throw FileFailures.unreadable(path, e);
     } catch (OutOfMemoryError _) {
-      // It is safe to continue: only the table was too large, and nothing is left half done.
+      // The process can continue: only the table was too large, and nothing is left half done.
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,

@@ -223,7 +223,10 @@ final class ArchiveQueue {
     }
   }
 
-  /** It needs no sync: after a crash, the store still says what the archive lacks. */
+  /**
+   * Changes the archive status of a file. That needs no sync: after a crash, the store still says
+   * what the archive lacks.
+   */
   private void setStatus(String name, String from, String to) throws IOException {
     requireOpen();
     Files.deleteIfExists(wal.status(name + from));

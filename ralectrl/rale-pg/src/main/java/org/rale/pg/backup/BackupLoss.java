@@ -19,7 +19,7 @@ enum BackupLoss {
   VANISHED,
   FOREIGN;
 
-  /** It allows for the clocks of two servers, and for the time until a demoted one notices. */
+  /** The allowance for the clocks of two servers, and for the time until a demoted one notices. */
   private static final Duration FORK_TOLERANCE = Duration.ofMinutes(5);
 
   private static final String TAKE = ", and run rale-pg backup take";

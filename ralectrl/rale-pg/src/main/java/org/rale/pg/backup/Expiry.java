@@ -19,7 +19,7 @@ record Expiry(List<String> singly, Retention retention, List<String> deleted) {
   /** Something may yet be salvaged from a damaged backup. */
   static final int BROKEN_KEPT = 3;
 
-  /** It bounds the WAL if backups are taken, but none can be read. */
+  /** The bound on the WAL that is kept if backups are taken, but none can be read. */
   private static final Duration WAL_OF_LAST_READ = Duration.ofDays(35);
 
   /**

@@ -44,7 +44,7 @@ public record Period(
       Optional<TimelineHistory.Restore> start = branches.restore(each);
       long successor = 0;
       if (start.isEmpty() && branches.beganAtTarget(each)) {
-        // It was restored by hand, some time before its first commit.
+        // The database was restored by hand, some time before its first commit.
         start = Optional.of(new TimelineHistory.Restore(0, branches.inUseBy(each, branch), 0));
       } else if (start.isEmpty()) {
         start = branches.leftBehindBy(each);

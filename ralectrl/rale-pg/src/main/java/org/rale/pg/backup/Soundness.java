@@ -27,7 +27,10 @@ public record Soundness(Catalog catalog) {
   /** The {@link BackupLoss} for which this backup has made up unasked. */
   static final String REPLACES = "rale-pg-replaces";
 
-  /** It bounds the repository if no reading succeeds. Earlier backups count although unread. */
+  /**
+   * The most backups that await a reading, which bounds the repository if none succeeds. Earlier
+   * backups count although unread.
+   */
   private static final int MAX_AWAITED = 3;
 
   private static final int MAX_REASON_CHARS = 200;

@@ -24,7 +24,10 @@ import org.rale.pg.server.session.Tools;
  * meanwhile.
  */
 public final class WalDump implements WalEvents, AutoCloseable {
-  /** It skips nothing before "desc", because the name of a prepared transaction can follow it. */
+  /**
+   * The beginning of a record's line. The pattern skips nothing before "desc", because the name of
+   * a prepared transaction can follow it.
+   */
   private static final String HEADER =
       "rmgr: [^,]*, tx: [^,]*, lsn: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}), prev \\S+ desc:";
 

@@ -72,7 +72,9 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     }
   }
 
-  /** It stops at the first server that fails, and when the primary changes. */
+  /**
+   * Restarts the servers in turn, and stops at the first that fails, or when the primary changes.
+   */
   private void restart(List<String> servers) throws Failure, InterruptedException {
     String primary = admin.state().holder();
     for (String node : servers) {
@@ -144,7 +146,7 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
       print.accept(primary + ": PostgreSQL was restarted, and streams");
       AgentReport successor = admin.state().leader();
       if (successor != null && !successor.pendingRestart().isEmpty()) {
-        // It had to start with the former primary's higher max_connections, for example.
+        // The successor had to start with the former primary's higher max_connections, for example.
         restart(List.of(successor.name()));
       }
     } else {

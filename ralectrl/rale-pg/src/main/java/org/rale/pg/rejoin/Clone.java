@@ -193,7 +193,10 @@ public final class Clone {
     locations = new Locations(host);
   }
 
-  /** It goes into the copy with the user's files, unless those stay in a kept directory. */
+  /**
+   * Saves the WAL that the archive lacks. That WAL goes into the copy with the user's files, unless
+   * those stay in a kept directory.
+   */
   private void saveUnarchivedWal(Source.Facts primary, Path target) {
     unarchived.save(primary, job.keep() ? target : host.data().path());
   }

@@ -274,7 +274,7 @@ public final class Rewind {
               program,
               CopyProgress.reader(
                   TaskProgress.Task.REWIND, progress.andThen(copied -> changing = true), messages));
-      // It also succeeds if it finds that no rewind is required.
+      // pg_rewind also succeeds if it finds that no rewind is required.
       changing |= output.succeeded() && !data.control().equals(before);
       return output;
     } catch (IOException | OperationException e) {

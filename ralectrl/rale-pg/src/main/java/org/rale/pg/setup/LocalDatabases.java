@@ -220,7 +220,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
     for (Database each : others) {
       if (holdsPort(each, draft)) {
         holders.add(each);
-        // It may be down because a database that no package created has taken its port.
+        // This database may be down because one that no package created has taken its port.
         explained |= each.isRunning();
       }
     }

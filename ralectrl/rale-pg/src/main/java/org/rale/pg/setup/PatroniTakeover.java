@@ -275,7 +275,7 @@ final class PatroniTakeover {
       await(
           verdict, "waiting for this command on the primary to pause Patroni", PATRONICTL_POLL_MS);
     }
-    // It fails if another server was faster, so the result is read from the store.
+    // The pause fails if another server was faster, so the result is read from the store.
     if (!patronictl("show-config").isOn("pause") && run("pause", "--wait").succeeded()) {
       listener.changed("paused Patroni's cluster");
     }

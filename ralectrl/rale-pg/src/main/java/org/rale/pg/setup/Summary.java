@@ -22,9 +22,9 @@ import org.rale.protocol.JsonLine;
 public record Summary(Settings settings, ClusterState state, Origin origin, boolean ownRules) {
   /** Where this server's database has come from. */
   public enum Origin {
-    /** This run has created it, so it has no roles for applications. */
+    /** This run has created the database, so it has no roles for applications. */
     CREATED,
-    /** It was adopted, cloned, or set up before. */
+    /** The database was adopted, cloned, or set up before. */
     EXISTING,
     /** The cluster was Patroni's, and so has its applications and other servers. */
     PATRONI

@@ -18,7 +18,10 @@ final class RemoteSenders {
   /** The other site tries again every few seconds, and the warning must not come and go. */
   private static final long WARNING_MS = 30_000;
 
-  /** It omits the short sessions in which a {@link SiteLink} asks a server that is full. */
+  /**
+   * Lists the WAL senders, without the short sessions in which a {@link SiteLink} asks a server
+   * that is full.
+   */
   private static final String SENDERS =
       """
       select a.pid, usesysid, application_name, current_setting('max_wal_senders') as allowed

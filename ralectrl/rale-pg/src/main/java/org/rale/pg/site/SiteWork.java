@@ -161,7 +161,10 @@ public final class SiteWork {
     });
   }
 
-  /** It needs no sync, because PostgreSQL does not outlive the machine. */
+  /**
+   * Replaces the file with the report. That needs no sync, because PostgreSQL does not outlive the
+   * machine.
+   */
   private void replaceReport(@Nullable ServerReport next, long start) throws IOException {
     synchronized (reportLock) {
       // The file would make an empty directory look like somebody else's.

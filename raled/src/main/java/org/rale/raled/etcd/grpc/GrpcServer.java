@@ -67,7 +67,8 @@ public final class GrpcServer {
             // The connection has this option already, and may be closed by the time grpc would set
             // it.
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
-            // It also keeps the allocator of all other connections, which is cheaper than grpc's.
+            // The connection also keeps the allocator of all other connections, which is cheaper
+            // than grpc's.
             .withChildOption(ChannelOption.ALLOCATOR, null)
             .directExecutor()
             // A window that adapts itself sends a ping for each lone request.
