@@ -19,6 +19,7 @@ import org.rale.agentkeys.BackupPolicy;
 import org.rale.agentkeys.ClusterState;
 import org.rale.agentkeys.States;
 import org.rale.agentkeys.TypedOrder.PlanExpiry.After;
+import org.rale.pg.admin.SiteStates;
 import org.rale.pg.host.Host;
 import org.rale.pg.host.PlainFiles;
 
@@ -205,6 +206,8 @@ final class BackupRunTest {
           F D,       SCHEDULE,         contested,  diff, keep=1
           F D,       ARCHIVE_GAP,      plain,      diff, keep=none purpose=archive-gap
           F F,       REQUEST_FOR_FULL, both write, full, history=both-write keep=1
+          F F,       REQUEST_FOR_FULL, answering,  full, history=both-write keep=1
+          F F,       SITE_PROMOTED,    switched,   full, keep=1
           Fb F,      ARCHIVE_GAP,      plain,      full, keep=none purpose=archive-gap replaces=damaged
           Fb F,      REQUEST,          plain,      full, keep=1
           """)
@@ -237,6 +240,7 @@ final class BackupRunTest {
 
   private BackupRun run(String cluster) {
     String contested = SITE + ";other-site=version=1 role=writing number=2";
+    String split = ";site-split=version=1 number=3 both-write=1";
     String keys =
         switch (cluster) {
           case "plain" -> "site";
@@ -244,9 +248,16 @@ final class BackupRunTest {
           case "confirmed" -> "backup-hold=" + BackupHold.CONFIRMED.encode();
           case "failed" ->
               "unrestorable-backups=version=1 %s=1".formatted(ScriptedRepository.label(2, "F"));
-          case "switched" -> SITE + ";other-site=version=1 role=following number=2";
+          case "switched" -> SITE + ";other-site=version=1 role=following number=2" + split;
           case "contested" -> contested;
-          case "both write" -> contested + ";site-split=version=1 number=3 both-write=1";
+          case "both write" -> contested + split;
+          case "answering" ->
+              String.join(
+                  ";",
+                  SITE,
+                  SiteStates.other("writing", 2),
+                  States.STANDBY,
+                  SiteStates.agent("pg2", 3, "primary"));
           default -> throw new IllegalArgumentException(cluster);
         };
     ClusterState state =

@@ -76,6 +76,18 @@ final class ExpiryTest {
     assertThat(String.join(" ", expiry(all, 2, false).deleted())).isEqualTo(deleted);
   }
 
+  @ParameterizedTest
+  @CsvSource({"001F, 002F 002F_003D 002F_004D", "002F_003D, 001F 002F_004D"})
+  void b03LastBackupWithoutCorruptPagesStaysWithAllThatItNeeds(String sound, String deleted) {
+    NotedBackups all = NotedBackups.of("F F D Dc Fc");
+    Expiry expiry =
+        Expiry.afterBackup(
+            keeping(1), all.series(), all.soundness(), false, Optional.of(sound), all.now());
+
+    assertThat(expiry.singly()).containsExactly(deleted.split(" ")).isEqualTo(expiry.deleted());
+    assertThat(expiry.retention()).isEqualTo(Retention.EVERYTHING);
+  }
+
   @Test
   void manualExpiryKeepsNoDamagedBackupBeyondTheLimit() {
     NotedBackups all = NotedBackups.of("Fr Fb Fb");

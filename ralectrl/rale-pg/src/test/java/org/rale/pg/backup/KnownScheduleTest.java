@@ -66,7 +66,7 @@ final class KnownScheduleTest {
 
     assertThat(schedule.inForce(policy(stored), cluster)).isEqualTo(LATEST);
     assertThat(schedule.whenHeld(policy(stored), cluster).getFirst().hint())
-        .endsWith("--stanza main --at 02:00 --keep 10");
+        .endsWith("--repository /backups --stanza main --at 02:00 --keep 10");
   }
 
   @Test
@@ -150,6 +150,32 @@ final class KnownScheduleTest {
     assertThat(schedule.review(null, cluster)).isEqualTo(BackupHold.CONFIRMED);
     schedule.update(null, cluster);
     assertThat(schedule.exists()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"no policy, ", "no policy, 1700000000", "stanza=main at=02:00 keep=2, 0"})
+  void b03ServerThatHasStoppedArchivingStillObjectsUnlessBackupsWereDisabled(
+      String stored, String lastBackup) throws Exception {
+    Disk.replace(host.data().file("postgresql.conf"), "");
+    if (lastBackup != null) {
+      put(Key.LAST_BACKUP, lastBackup);
+    }
+
+    assertThat(schedule.review(policy(stored), with(BackupHold.CONFIRMED)))
+        .isEqualTo(BackupHold.DIFFERS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"on, true, true", "always, true, true", "off, true, false", "on, false, false"})
+  void serverWithoutARecordExpectsAScheduleOnlyIfItArchivesWithTheAgentsCommand(
+      String mode, boolean ownCommand, boolean expected) throws Exception {
+    Disk.unmark(host.data().beside(Sibling.BACKUP_SCHEDULE));
+    Disk.replace(
+        host.data().file("postgresql.conf"),
+        "archive_mode = %s\narchive_command = '%s'\n"
+            .formatted(mode, ownCommand ? LATEST.archiveCommand() : "true"));
+
+    assertThat(schedule.whenIgnored()).hasSize(expected ? 1 : 0);
   }
 
   @ParameterizedTest

@@ -61,6 +61,42 @@ final class LineageTest {
     assertThat(lineage.backups()).containsExactly(beforeFork);
   }
 
+  @Test
+  void backupThatEndsAtTheForkLeadsToTheNewTimeline() {
+    Lineage lineage = new Lineage(3, "2\t0/300012C\n", SEGMENT, List.of(beforeFork), List.of());
+
+    assertThat(lineage.backups()).containsExactly(beforeFork);
+  }
+
+  @Test
+  void parentsWalServesOnlyAsFarAsItWasArchived() {
+    assertThat(lineage(name(2, 3), name(2, 4)).reach(beforeFork)).isEqualTo(0x5000000);
+  }
+
+  @Test
+  void parentsSegmentThatBeginsAtTheForkServesNothing() {
+    assertThat(after("2\t0/5000000\n", name(2, 4), name(2, 5)).fileAt(0x5000000)).isEmpty();
+  }
+
+  @Test
+  void latestAncestorServesASegmentWithTwoForks() {
+    String history = "1\t0/5000080\n2\t0/5000100\n";
+
+    assertThat(after(history, name(1, 5), name(2, 5)).fileAt(0x5000000)).contains(name(2, 5));
+    assertThat(after(history, name(2, 5), name(1, 5)).fileAt(0x5000000)).contains(name(2, 5));
+  }
+
+  @Test
+  void archiveBeginsWithItsFirstWholeSegment() {
+    assertThat(lineage(name(2, 3), name(3, 6)).firstSegment()).isEqualTo(3 * SEGMENT);
+    assertThat(lineage(name(2, 5)).firstSegment()).isZero();
+  }
+
+  private static Lineage after(String history, String... archived) {
+    return new Lineage(
+        3, history, SEGMENT, List.of(), ArchiveModel.runs(List.of(archived), SEGMENT));
+  }
+
   private Lineage lineage(String... archived) {
     return new Lineage(
         3,

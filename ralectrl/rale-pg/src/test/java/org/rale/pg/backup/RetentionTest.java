@@ -84,6 +84,9 @@ final class RetentionTest {
     "1F 2F, 1F",
     "1F 2F 3D promotion, 1F",
     "1F 8F promotion, 1F",
+    "1F 2D promotion 3F, 1F 2D",
+    "1F 7D 8F promotion, 1F 7D",
+    "1F upgrade 2F promotion 3F, 1F 2F",
     "1F 2F promotion 3F 4F, 1F 2F 3F"
   })
   void withoutAnnotationsAnExtraFullBackupBeforeANewTimelineIsAWayBack(

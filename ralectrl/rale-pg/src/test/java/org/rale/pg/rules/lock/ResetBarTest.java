@@ -86,6 +86,12 @@ final class ResetBarTest {
   }
 
   @Test
+  void p25SiteThatTakesOverIsToldHowToForceItsOnlyServer() {
+    assertThat(hint(SiteStates.site("writing", 3) + " required-tl=0 required-lsn=0"))
+        .endsWith("rale-pg failover --to pg2");
+  }
+
+  @Test
   void hintNamesAnotherServerOnlyIfThereIsOne() {
     String own = "server/pg2=conn=db2:5432";
 
