@@ -15,7 +15,7 @@ import org.rale.pg.host.PlainFiles;
 import org.rale.pg.host.Runner;
 import org.rale.pg.server.session.Tools;
 
-/** pgBackRest can't annotate, so the notes go into a file of the server. */
+/** Unless pgBackRest can annotate, the notes go into a file of the server. */
 final class BackupNotesTest {
   private static final String FIRST = ScriptedRepository.label(1, "F");
   private static final String SECOND = ScriptedRepository.label(2, "F");
@@ -30,6 +30,15 @@ final class BackupNotesTest {
     pgbackrest = new ScriptedRepository(host, home.resolve("pgbackrest"));
     pgbackrest.list("F F", /* pending= */ false);
     notes = new BackupNotes(pgbackrest.repository());
+  }
+
+  @Test
+  void b03NoteGoesIntoTheRepositoryIfThatCanTakeIt() throws Exception {
+    pgbackrest.acceptAnnotations();
+    notes.put(FIRST, Map.of(Soundness.READ, "5"));
+
+    assertThat(pgbackrest.annotated()).contains("--set=" + FIRST, "--annotation=rale-pg-read=5");
+    assertThat(host.data().file("rale-pg.backup-notes")).doesNotExist();
   }
 
   @Test

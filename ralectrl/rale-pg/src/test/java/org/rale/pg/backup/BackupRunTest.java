@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +43,13 @@ final class BackupRunTest {
     host = PlainFiles.host(home);
     pgbackrest = new ScriptedRepository(host, home.resolve("pgbackrest"));
     PlainFiles.write(host.data().file("pg_wal/00000003.history"), "1\t0/2000000\n2\t0/3000000\n");
+  }
+
+  @AfterEach
+  void otherThreadsMayChangeTheBackups() throws Exception {
+    FutureTask<Boolean> attempt = new FutureTask<>(host.backupLock()::tryLock);
+    Thread.ofPlatform().start(attempt);
+    assertThat(attempt.get()).as("the lock is free").isTrue();
   }
 
   @ParameterizedTest
@@ -94,6 +103,38 @@ final class BackupRunTest {
         .as(name)
         .hasSize(warning == null ? 0 : 1)
         .allMatch(each -> each.contains(warning));
+  }
+
+  @Test
+  void b03NewBackupWhoseFilesAreMissingDisplacesNoOther() throws Exception {
+    pgbackrest.loseFiles(2);
+    take("F F", BackupRun.Occasion.REQUEST_FOR_FULL, "plain");
+
+    assertThat(pgbackrest.expired()).isEqualTo("full=2");
+  }
+
+  @Test
+  void b03NothingIsBuiltOnABackupWhoseFilesAreMissing() throws Exception {
+    pgbackrest.loseFiles(1);
+    take("F F", BackupRun.Occasion.REQUEST, "plain");
+
+    assertThat(pgbackrest.taken()).contains("--type=full", "replaces=damaged");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auto, Fr Fso, true, full=2",
+    "auto, Fr F, false, full=2",
+    "auto, Fr Ds, false, full=1",
+    "no, Fr Fs, false, full=1"
+  })
+  void b03SmallFullBackupIsReadAtOnceAndCountsOnlyIfThatSucceeds(
+      String reading, String backups, boolean read, String expired) throws Exception {
+    policy = policy("keep=1 read=" + reading);
+    take(backups, BackupRun.Occasion.REQUEST, "plain");
+
+    assertThat(!pgbackrest.verified().isEmpty()).isEqualTo(read);
+    assertThat(pgbackrest.expired()).isEqualTo(expired);
   }
 
   @Test

@@ -198,6 +198,17 @@ final class PresentHistoryTest {
         .containsExactly(candidates.split(" "));
   }
 
+  @ParameterizedTest
+  @CsvSource({"2, true", "3, false"})
+  void b01ClustersHistoryShowsWhichBackupWasADrills(long position, boolean drill) throws Exception {
+    ArchiveModel model = ArchiveModel.of("full failover failover full");
+    ArchivedWal archive = new ArchivedWal(model, model.catalog(), ArchiveModel.DATABASE);
+    ClusterState cluster = States.of(site("writing"), "system=7", "position=" + position + " 9");
+    Branches branches = Branches.of(archive, null, POLICY, host, cluster);
+
+    assertThat(branches.mayBeOfDrill(model.backups.getLast(), model.lineage())).isEqualTo(drill);
+  }
+
   private static String site(String role) {
     return "site=version=1 role=%s number=3 pairing=p side=first paired-on=1".formatted(role);
   }

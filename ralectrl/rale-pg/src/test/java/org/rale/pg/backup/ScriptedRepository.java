@@ -35,7 +35,9 @@ final class ScriptedRepository {
             exit 26
           fi
           echo "$*" >>expired ;;
-        annotate* | repo-ls*--output=json*) exit 1 ;;
+        annotate*) [ -e annotates ] && echo "$*" >annotated ;;
+        repo-ls*--output=json*) [ -e "${5##*/}.lost" ] ;;
+        verify*) echo "$*" >verified ;;
         version) echo 'pgBackRest 2.55.1' ;;
       esac
       """;
@@ -71,10 +73,21 @@ final class ScriptedRepository {
     PlainFiles.write(directory.resolve("refuses"), "");
   }
 
+  /** Accepts annotations of existing backups, as release 2.41 does, but does not list them. */
+  void acceptAnnotations() throws IOException {
+    PlainFiles.write(directory.resolve("annotates"), "");
+  }
+
+  /** Lists no file of the full backup of this day. The listing of any other one fails. */
+  void loseFiles(int day) throws IOException {
+    PlainFiles.write(directory.resolve(label(day, "F") + ".lost"), "");
+  }
+
   /**
    * Takes a word for each day until today: a dash for no backup, or F or D with any of the letters
    * r (read), b (broken), a (an automatic replacement), c (corrupt pages), w (a way back), g (after
-   * a gap), x (late on timeline 1) and p (on timeline 3). Each was taken with --keep 1.
+   * a gap), x (late on timeline 1), p (on timeline 3), s (small enough to be read at once) and o
+   * (without the annotation that it was taken with --keep 1).
    *
    * @param pending whether today's backup appears only once it is taken
    */
@@ -108,6 +121,14 @@ final class ScriptedRepository {
     return Disk.read(directory.resolve("taken"));
   }
 
+  String annotated() {
+    return Disk.read(directory.resolve("annotated"));
+  }
+
+  String verified() {
+    return Disk.read(directory.resolve("verified"));
+  }
+
   /** Returns a word for each expiry: the backup that it names, or else how many full ones stay. */
   String expired() {
     return DELETION
@@ -126,7 +147,8 @@ final class ScriptedRepository {
   }
 
   private static String json(String label, String word, Instant ended) {
-    Map<String, String> notes = new TreeMap<>(Map.of(Soundness.KEEP, "1"));
+    Map<String, String> notes =
+        new TreeMap<>(word.contains("o") ? Map.of() : Map.of(Soundness.KEEP, "1"));
     for (char letter : word.toCharArray()) {
       notes.putAll(
           switch (letter) {
@@ -139,15 +161,15 @@ final class ScriptedRepository {
           });
     }
     int segment = word.matches(".*[xp].*") ? 4 : 1;
-    // The size is too large for a backup to be read at once.
     return """
-    {"label": "%s", "type": "%s", "database": {"id": 1}, "info": {"size": 2000000000}, \
+    {"label": "%s", "type": "%s", "database": {"id": 1}, "info": {"size": %d}, \
     "archive": {"start": "%08X%016X"}, "lsn": {"start": "0/%<X000028", "stop": "0/%<X000100"}, \
     "timestamp": {"start": %d, "stop": %<d}, "error": %s, "annotation": {%s}}\
     """
         .formatted(
             label,
             word.contains("F") ? "full" : "diff",
+            (1L << 30) + (word.contains("s") ? 0 : 1),
             word.contains("p") ? 3 : 1,
             segment,
             ended.getEpochSecond() - 60,
