@@ -265,6 +265,18 @@ final class BackupRunTest {
   }
 
   @Test
+  void b03PlanAfterAnInterruptedUpgradeForeseesTheFullBackup() throws Exception {
+    Path postgres = Path.of(host.program("postgres"));
+    PlainFiles.write(postgres, "#!/bin/sh\necho '(PostgreSQL) 16.1'\n");
+    host.usePrograms(postgres.getParent());
+    pgbackrest.list("F F", /* pending= */ false);
+
+    assertThat(ScriptedRepository.brief(String.join(" ", run("plain").plan(After.NEXT_BACKUP))))
+        .contains("Also keep the way back")
+        .endsWith("delete the backup 1F.");
+  }
+
+  @Test
   void b03RepositoryThatDamagesEachReplacementIsFilledOnlyOnRequest() throws Exception {
     assertThatThrownBy(() -> take("Fb Fab Fab F", BackupRun.Occasion.SCHEDULE, "plain"))
         .hasMessageContaining("each new full backup is damaged");
