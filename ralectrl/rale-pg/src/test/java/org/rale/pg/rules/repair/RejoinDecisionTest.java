@@ -167,6 +167,20 @@ final class RejoinDecisionTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "WAL_RESET, BESIDE, true",
+    "WAL_RESET, DISCARDING, false",
+    "ACKNOWLEDGED_COMMITS, BESIDE, true",
+    "ACKNOWLEDGED_COMMITS, DISCARDING, false"
+  })
+  void logPromisesToKeepTheDataUnlessTheyAreDiscarded(
+      Reason reason, Job.Clone.Method method, boolean promises) {
+    String text = new RejoinDecision(Verdict.CLONE_AND_KEEP_DATA, reason, FORK).explain(method);
+
+    assertThat(text.endsWith("its data are kept")).isEqualTo(promises);
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =

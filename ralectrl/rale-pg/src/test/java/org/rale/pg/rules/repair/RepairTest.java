@@ -29,6 +29,7 @@ final class RepairTest {
   private static final Wal THEIRS = new Wal(new Position(4, 900), List.of(FORK));
   private static final Job.Result FOUND = found(0, 0, false);
   private static final Job.Result DONE = new Job.Result.Done();
+  private static final Job.Result BROKEN = new Job.Result.Failed("broken");
   private static final Job INSPECT = new Job.Inspect(B);
   private static final Job REWIND = new Job.Rewind(B, FORK);
   private static final Job.Clone CLONE = new Job.Clone(B, null, /* keep= */ false);
@@ -261,6 +262,14 @@ final class RepairTest {
   }
 
   @Test
+  void p16LogSaysWhyARewindIsHopeless() {
+    beginRewind();
+
+    assertThat(end(new Job.Result.NeedsClone("a database was copied")).log())
+        .containsExactly("this server is cloned instead of being rewound: a database was copied");
+  }
+
+  @Test
   void p16FailedRewindVoidsAnEarlierClearance() {
     inspect(Suspicion.FORMER_PRIMARY, FOUND);
     beginRewind();
@@ -359,7 +368,20 @@ final class RepairTest {
     Outcome begun = step();
 
     assertThat(begun.jobs()).containsExactly(CLONE);
+    assertThat(begun.code()).as("until it succeeds").isEqualTo(ProblemCode.NO_ROOM_FOR_CLONE);
     assertThat(repair.request.obstacle()).isEmpty();
+  }
+
+  @Test
+  void refusedRequestCanBeRepeatedWithoutAPause() {
+    planClone(null);
+    step();
+    end(new Job.Result.NoRoom("full"));
+
+    repair.retryNow();
+
+    assertThat(repair.request.isDue(f.seen())).isTrue();
+    assertThat(msUntilInspected()).isZero();
   }
 
   @Test
@@ -442,7 +464,7 @@ final class RepairTest {
   void failedCloneIsRetriedAtGrowingIntervals() {
     for (long seconds : List.of(5, 5, 5, 10, 20, 40, 80, 160, 300, 300)) {
       assertThat(cloneEmptyDirectory()).containsExactly(CLONE);
-      assertThat(end(new Job.Result.Failed("broken")).log())
+      assertThat(end(BROKEN).log())
           .containsExactly("broken; the next attempt is in " + seconds + " s");
       f.now += seconds * 1000 - 1;
       assertThat(cloneEmptyDirectory()).isEmpty();
@@ -460,6 +482,18 @@ final class RepairTest {
           .isEqualTo(Problem.of(ProblemCode.CLONE_FAILED, "broken", "mend it"));
       repair.retryNow();
     }
+  }
+
+  @Test
+  void successfulCloneEndsTheGrowthOfTheIntervals() {
+    for (Job.Result result : List.of(BROKEN, BROKEN, BROKEN, DONE)) {
+      assertThat(cloneEmptyDirectory()).containsExactly(CLONE);
+      end(result);
+      f.now += 5000;
+    }
+    cloneEmptyDirectory();
+
+    assertThat(end(BROKEN).log()).containsExactly("broken; the next attempt is in 5 s");
   }
 
   @Test

@@ -146,11 +146,22 @@ final class RepairTurnTest {
     f.put("node/pg1");
     assertThat(repair(f)).doesNotContain("to=idle");
     f.now += 30_000;
-    assertThat(repair(f)).contains("to=idle");
+    assertThat(repair(f)).contains("to=idle", "so this one is not rewound");
     f.member("pg1", "state=replica");
     assertThat(repair(f))
         .contains("to=rewinding")
         .doesNotContain("to=queued", "agree on which is repaired first]");
+  }
+
+  @Test
+  void queuedServerAnnouncesItsPlanAgainWhenItsTurnComes() {
+    SiteFixture f = new SiteFixture();
+    f.member("pg1", "state=rewind");
+    assertThat(repair(f)).contains("to=queued");
+    f.member("pg1", "state=replica");
+
+    assertThat(repair(f)).contains("agree on which is repaired first").doesNotContain("Stop");
+    assertThat(f.repair().activity()).contains("rewinding");
   }
 
   @Test

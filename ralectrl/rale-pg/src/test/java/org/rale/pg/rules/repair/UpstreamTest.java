@@ -2,10 +2,12 @@ package org.rale.pg.rules.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.States;
+import org.rale.pg.rules.SiteFixture;
 import org.rale.pg.rules.cycle.Observation;
 import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Data;
@@ -33,6 +35,14 @@ final class UpstreamTest {
     assertThat(source).isEqualTo(new Upstream("pg1", new Address("db1", 5432), 2, state, 7, 0));
     assertThat(source.acceptsWrites()).isEqualTo(acceptsWrites);
     assertThat(source.allowsRewind()).isEqualTo(allowsRewind);
+  }
+
+  @Test
+  void p07PrimaryOfTheOtherSiteNeverHasTheTenureOfALocalOne() {
+    Upstream source = Upstream.atOtherSite(SiteFixture.answerOf("x", SiteFixture.PRIMARY, true));
+    Upstream next = Upstream.atOtherSite(SiteFixture.answerOf("x", "state=primary token=10", true));
+
+    assertThat(source.tenure()).isNegative().isNotEqualTo(next.tenure());
   }
 
   @ParameterizedTest

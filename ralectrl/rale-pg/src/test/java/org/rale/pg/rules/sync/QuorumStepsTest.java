@@ -209,7 +209,7 @@ final class QuorumStepsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"restart", "new connection", "other setting", "mode off"})
+  @ValueSource(strings = {"restart", "new connection", "other setting", "lost standby", "mode off"})
   void p05BarrierIsTakenAgainAfterCommitsMayHaveGoneUnconfirmed(String event) {
     Receiver b = joining("b");
     f.lsn = 600;
@@ -226,6 +226,13 @@ final class QuorumStepsTest {
         f.load(Command.ALONE);
         confirm(stepAfter(1));
         stepAfter(1);
+        f.load("b");
+      }
+      case "lost standby" -> {
+        f.report("b", "lead=off");
+        f.load(Command.ALONE);
+        stepAfter(1);
+        f.report("b", "lead=on");
         f.load("b");
       }
       default -> {
@@ -281,11 +288,14 @@ final class QuorumStepsTest {
   void p05AfterAnEmptySettingAStandbyIsNamedOnlyOnceCheckpointsHaveSucceeded() {
     f.setting.starting("");
     joining("b");
-    assertThat(stepAfter(0).jobs()).containsExactly(CHECKPOINTS);
+    Outcome first = stepAfter(0);
+    assertThat(first.jobs()).containsExactly(CHECKPOINTS);
+    assertThat(first.actions()).anyMatch(Action.Transition.class::isInstance);
     assertThat(msUntilNamed()).isNull();
 
     Outcome failed = f.decide(seen -> f.jobs.ended(seen, new Job.Result.Failed("no room")));
     assertThat(failed.code()).isEqualTo(ProblemCode.SYNC_STANDBY_FAILED);
+    assertThat(failed.actions()).anyMatch(Action.Transition.class::isInstance);
     assertThat(stepAfter(999).jobs()).isEmpty();
     Outcome retried = stepAfter(1);
     assertThat(retried.jobs()).containsExactly(CHECKPOINTS);
@@ -321,6 +331,14 @@ final class QuorumStepsTest {
     Outcome failed = stepAfter(100);
     assertThat(failed.commands()).isEmpty();
     assertThat(failed.code()).isEqualTo(ProblemCode.COMMAND_FAILED);
+  }
+
+  @Test
+  void p05NoOtherDutyFollowsUntilALonePrimaryHasItsSetting() {
+    confirm(stepAfter(0));
+
+    assertThat(stepAfter(0).commands()).containsExactly(new Command.SetSyncNames(Command.ALONE));
+    assertThat(done).isFalse();
   }
 
   @Test
@@ -365,6 +383,28 @@ final class QuorumStepsTest {
     stepsForASecond();
 
     assertThat(stepAfter(0).code()).isEqualTo(code);
+  }
+
+  @Test
+  void standbyThatIsPassedOverForAnotherReasonIsNotSaidToDelayCommits() {
+    f.mayAwaitReplay = true;
+    f.standby("b", "receiver=0");
+    stepAfter(0);
+    f.now += 3000;
+    stepsForASecond();
+
+    assertThat(stepAfter(0).problem()).isNull();
+  }
+
+  @Test
+  void p09StatusNamesTheServerThatPreventsFastFailover() {
+    f.fast = true;
+    f.standby("b", "fast=0");
+
+    Outcome outcome = stepAfter(0);
+
+    assertThat(outcome.code()).isEqualTo(ProblemCode.FAST_FAILOVER_INACTIVE);
+    assertThat(outcome.problem().text()).contains("fast on b");
   }
 
   @Test
