@@ -39,10 +39,14 @@ final class RejoinDecisionTest {
     BY_HAND,
     /** The server was first promoted by hand to timeline 2. */
     BY_HAND_TO_2,
+    /** The server was first promoted by hand to timeline 4, which is beyond the fork. */
+    BY_HAND_TO_4,
     /** The store knows that this server has acknowledged all its WAL. */
     ACKNOWLEDGED,
     /** The server ran as a standby when the inspection began. */
     RAN,
+    /** The server was stopped after a crash when the inspection began. */
+    WAS_DOWN,
     /** The server crashed as a primary before it became a standby. */
     HAS_CRASHED,
     /** The standby has received WAL beyond the fork, but replayed none of that. */
@@ -63,6 +67,7 @@ final class RejoinDecisionTest {
           standby   | 2   | 99  | HAS_CRASHED          | REWIND              | DIVERGED
           crashed   | 2   | 100 | ENDS_AT_FORK         | FOLLOW              | NONE
           crashed   | 2   | 100 | ENDS_AT_FORK RAN     | REWIND              | DIVERGED
+          standby   | 2   | 101 | ENDS_AT_FORK WAS_DOWN | REWIND             | DIVERGED
           # A standby's position counts only after replay.
           standby   | 2   | 100 | COMMITS              | FOLLOW              | NONE
           standby   | 2   | 101 |                      | REWIND              | DIVERGED
@@ -87,9 +92,11 @@ final class RejoinDecisionTest {
           starting  | 4   | 200 | ABANDONED            | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
           starting  | 2   | 101 |                      | REWIND              | DIVERGED
           standby   | 2   | 101 | ABANDONED REPLAYED_TO_FORK | FOLLOW        | NONE
+          standby   | 2   | 101 | ABANDONED REPLAYED_TO_FORK COMMITS | CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS
           # The history files can't be trusted.
           standby   | 2   | 99  | DIFFERS              | CLONE_AND_KEEP_DATA | DIFFERENT_WAL
           crashed   | 4   | 200 | BY_HAND BY_HAND_TO_2 | CLONE_AND_KEEP_DATA | DIFFERENT_HISTORY
+          crashed   | 5   | 200 | BY_HAND BY_HAND_TO_4 | REWIND              | DIVERGED
           standby   | 1   | 50  |                      | CLONE               | DIFFERENT_HISTORY
           standby   | 3   | 200 | BY_HAND              | CLONE               | DIFFERENT_HISTORY
           crashed   | 2   | 100 | BY_HAND ENDS_AT_FORK | FOLLOW              | NONE
@@ -153,6 +160,7 @@ final class RejoinDecisionTest {
           CLONE_AND_KEEP_DATA | ACKNOWLEDGED_COMMITS | true      | true       | false
           CLONE_AND_KEEP_DATA | DIFFERENT_WAL        | false     | true       | true
           CLONE_AND_KEEP_DATA | DIFFERENT_HISTORY    | false     | true       | true
+          CLONE_AND_KEEP_DATA | WAL_RESET            | false     | true       | true
           CLONE_AND_KEEP_DATA | OTHER_DATABASE       | false     | true       | true
           CLONE_AND_KEEP_DATA | WAL_REMOVED          | false     | true       | false
           """)
@@ -232,14 +240,18 @@ final class RejoinDecisionTest {
     Server state =
         server.equals("standby") ? Observations.idleAt(replayed) : Observations.server(server);
     Observation seen = Observations.of(state, data, cluster).withPolicy(Observations.policy(mode));
-    Observation began =
-        facts.contains(Fact.RAN)
-            ? Observations.of(Observations.server("standby"), Data.NONE, cluster)
-            : seen;
+    Observation began = seen;
+    if (facts.contains(Fact.RAN) || facts.contains(Fact.WAS_DOWN)) {
+      Server earlier = Observations.server(facts.contains(Fact.RAN) ? "standby" : "crashed");
+      began = Observations.of(earlier, Data.NONE, cluster);
+    }
     Job.Result.Inspected found =
         new Job.Result.Inspected(
             SOURCE, 0, 0, facts.contains(Fact.COMMITS), false, facts.contains(Fact.ENDS_AT_FORK));
-    long firstByHand = facts.contains(Fact.BY_HAND_TO_2) ? 2 : end.timeline();
+    long firstByHand =
+        facts.contains(Fact.BY_HAND_TO_2)
+            ? 2
+            : facts.contains(Fact.BY_HAND_TO_4) ? 4 : end.timeline();
     return new Evidence(
         began, seen, found, facts.contains(Fact.DIFFERS), byHand ? firstByHand : 0, end, 0);
   }

@@ -262,6 +262,37 @@ final class RepairTest {
   }
 
   @Test
+  void p16FailedClonesDoNotCountAsRewinds() {
+    for (int attempt = 0; attempt < 3; attempt++) {
+      cloneEmptyDirectory();
+      end(BROKEN);
+      f.now += 5000;
+    }
+    f.stop(Server.Ending.CLEAN);
+
+    inspect(Suspicion.FORMER_PRIMARY, FOUND);
+
+    assertThat(step().jobs()).containsExactly(REWIND);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void onlyARefusedCloneIsAnObstacleToTheRequest(boolean rewinds) {
+    f.reinit = true;
+    step();
+    if (rewinds) {
+      beginRewind();
+    } else {
+      cloneEmptyDirectory();
+    }
+
+    end(rewinds ? new Job.Result.Refused("no login") : BROKEN);
+
+    assertThat(repair.request.obstacle()).isEmpty();
+    assertThat(repair.request.isDue(f.seen())).isTrue();
+  }
+
+  @Test
   void p16LogSaysWhyARewindIsHopeless() {
     beginRewind();
 
@@ -530,6 +561,32 @@ final class RepairTest {
     stallFor(10_000, new Job.Result.Refused("no route"));
 
     assertThat(stallFor(10_000, FOUND).commands()).containsExactly(new Command.Follow(B));
+    assertThat(beginInspection(Suspicion.STALLED).problem()).isNull();
+  }
+
+  @Test
+  void timeBeforeARepairIsNoEvidenceOfAStallAfterIt() {
+    stallFor(0, FOUND);
+    f.now += 60_000;
+    beginRewind();
+    assertThat(end(DONE).actions())
+        .containsExactly(
+            new Action.Transition("repair", "rewinding", "idle", "the job has succeeded"));
+    f.instead = null;
+    f.decide(_ -> {});
+
+    assertThat(stallFor(20_000, FOUND).commands()).containsExactly(new Command.Follow(B));
+  }
+
+  @Test
+  void delayedStandbyWithoutASessionIsLeftAlone() {
+    f.hot = false;
+    f.delayed = true;
+    stallFor(0, found(0, 600, false));
+    end(new Job.Result.Refused("no login"));
+
+    assertThat(stallFor(20_000, FOUND).commands()).isEmpty();
+    assertThat(repair.activity()).isEmpty();
     assertThat(beginInspection(Suspicion.STALLED).problem()).isNull();
   }
 

@@ -61,6 +61,7 @@ final class RepairTurnTest {
               report(f, "pg3", "state=dead", "rewinding");
             })
         .but(UNANNOUNCED, "the store lacks the plan", f -> f.member("pg2", "state=replica"))
+        .but(UNANNOUNCED, "the store lacks the report", f -> f.put("node/pg2"))
         .but(LAST, "pg1 is away", f -> f.put("node/pg1"))
         .but("is not rewound", "pg1 is stopped", f -> f.member("pg1", "state=dead"))
         .but(
@@ -74,6 +75,9 @@ final class RepairTurnTest {
             "pg1 is outdated",
             f -> report(f, "state=replica", ProblemCode.SITE_DATABASE_REPLACED))
         .evenIf("pg1 has stopped for its turn", f -> report(f, "pg1", "state=dead", "queued"))
+        .evenIf(
+            "pg1 has another problem",
+            f -> report(f, "state=replica", ProblemCode.PRIMARY_UNREACHABLE))
         .evenIf("the site has one server", f -> f.put("node/pg1", "server/pg1"))
         .evenIf(
             "neither server may lead",
@@ -95,6 +99,15 @@ final class RepairTurnTest {
     return turnOf(cloneBy(Job.Clone.Method.IN_PLACE), "cloning")
         .evenIf("pg1 may not lead", f -> f.member("pg1", "state=replica lead=off"))
         .but("forget --node pg1", "pg1 is away", f -> f.put("node/pg1"))
+        .but("is not overwritten", "pg1 is stopped", f -> f.member("pg1", "state=dead"))
+        .tests();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> cloneBesideTheDataNeedsNoOtherCopy() {
+    return turnOf(cloneBy(Job.Clone.Method.BESIDE), "cloning")
+        .evenIf("pg1 is away", f -> f.put("node/pg1"))
+        .but(WAITS, "pg1 is cloned", f -> f.member("pg1", "state=clone"))
         .tests();
   }
 
@@ -107,6 +120,13 @@ final class RepairTurnTest {
         .but(GOES, "it is empty", SiteFixture::empty)
         .but(GOES, "it is half rewound", f -> f.role = Data.Role.HALF_REWOUND)
         .but(GOES, "it has another database", f -> f.system = "8")
+        .but(
+            GOES,
+            "it is empty, like pg3",
+            f -> {
+              f.empty();
+              report(f, "pg3", "state=empty tl=0", "cloning");
+            })
         .evenIf(
             "both are empty",
             f -> {
@@ -151,6 +171,17 @@ final class RepairTurnTest {
     assertThat(repair(f))
         .contains("to=rewinding")
         .doesNotContain("to=queued", "agree on which is repaired first]");
+  }
+
+  @Test
+  void lastCopyIsClonedBesideItsDataIfNoOtherReturns() {
+    SiteFixture f = new SiteFixture();
+    f.put("node/pg1");
+    assertThat(repair(f)).contains("to=queued");
+    f.now += 30_000;
+    assertThat(repair(f)).contains("to=idle");
+
+    assertThat(repair(f)).contains("to=cloning", "method=BESIDE");
   }
 
   @Test

@@ -3,6 +3,7 @@ package org.rale.pg.rules.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.ClusterState;
@@ -17,6 +18,17 @@ import org.rale.pg.rules.model.Wal;
 final class StallDecisionTest {
   private static final Job.Result.Inspected FOUND =
       new Job.Result.Inspected(Wal.NONE, 10_000, 30_000, false, false, false);
+
+  @Test
+  void archiveIsNotSkippedWithinAPageOfWalThatTheSourceHasRemoved() {
+    Data data = new Data("1", new Wal(new Position(1, 9999), List.of()), 1, Data.Role.STANDBY);
+    Observation seen = Observations.of(Observations.server("starting"), data, ClusterState.EMPTY);
+    Job.Result.Inspected found =
+        new Job.Result.Inspected(Wal.NONE, 10_000, 10_000, false, false, false);
+    StallDecision.Tried nothing = new StallDecision.Tried(false, false, false);
+
+    assertThat(StallDecision.of(seen, found, nothing, 0).skipsArchive()).isFalse();
+  }
 
   @ParameterizedTest
   @CsvSource(

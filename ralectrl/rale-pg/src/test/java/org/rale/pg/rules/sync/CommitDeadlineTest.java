@@ -138,6 +138,17 @@ final class CommitDeadlineTest {
     assertThat(waitedAfter(1000)).isZero();
   }
 
+  @ParameterizedTest
+  @CsvSource({"550, 2000", "600, 0"})
+  void p12StandbyThatIsFurtherAheadGainsNoTimeUnlessItOwesNothing(long flushed, long waitedMs) {
+    f.standby("c", "").flushed = flushed;
+    waitedAfter(0);
+    waitedAfter(1000);
+    f.load("c");
+
+    assertThat(waitedAfter(1000)).isEqualTo(waitedMs);
+  }
+
   @Test
   void p12ExpiryGivesUpOnTheAwaitedStandbysOnly() {
     f.standby("c", "").flushed = 500;

@@ -43,6 +43,7 @@ final class PrimaryFixture extends ReplicationFixture {
     final String name;
     final Server.Client client;
     long flushed;
+    boolean streaming = true;
 
     Receiver(String name, Server.Client client, long flushed) {
       this.name = name;
@@ -141,7 +142,12 @@ final class PrimaryFixture extends ReplicationFixture {
             : Quorum.parseNames(names).contains(receiver.name);
     boolean synchronous = named != disobedient.contains(receiver.name);
     return new Server.Sender(
-        receiver.name, receiver.client, true, receiver.flushed, receiver.flushed, synchronous);
+        receiver.name,
+        receiver.client,
+        receiver.streaming,
+        receiver.flushed,
+        receiver.flushed,
+        synchronous);
   }
 
   private Server.Vitals vitals() {

@@ -96,6 +96,30 @@ final class QuorumStepsTest {
   }
 
   @Test
+  void p05PromiseThatIsNotEnforcedDoesNotOutlastTheBeginningOfFastFailover() {
+    f.standby("b", "");
+    f.promise("b");
+    f.load("c");
+    f.fast = true;
+
+    assertThat(stepsForASecond()).isEqualTo("sync=a -; set b; prompt; sync=a any1(b) term=1");
+  }
+
+  @Test
+  void p09WriteWithATermNeverEndsTheShortLease() {
+    f.fast = true;
+    f.standby("c", "");
+    f.promise("b");
+    Outcome bridged = stepAfter(0);
+    assertThat(bridged.written()).contains("sync=a any1(b,c) term=1");
+    f.put("sync");
+
+    f.decide(bridged.write().confirmed());
+
+    assertThat(f.shortLease.active()).isTrue();
+  }
+
+  @Test
   void p09ModeOffEndsTheShortLeaseBeforeItRemovesTheKey() {
     f.fast = true;
     f.standby("b", "");
@@ -333,11 +357,14 @@ final class QuorumStepsTest {
     assertThat(failed.code()).isEqualTo(ProblemCode.COMMAND_FAILED);
   }
 
-  @Test
-  void p05NoOtherDutyFollowsUntilALonePrimaryHasItsSetting() {
+  @ParameterizedTest
+  @ValueSource(strings = {"ON", "OFF"})
+  void p05NoOtherDutyFollowsUntilALonePrimaryHasItsSetting(Policy.Mode mode) {
+    f.mode = mode;
     confirm(stepAfter(0));
 
-    assertThat(stepAfter(0).commands()).containsExactly(new Command.SetSyncNames(Command.ALONE));
+    assertThat(stepAfter(0).commands())
+        .containsExactly(new Command.SetSyncNames(mode == Policy.Mode.ON ? Command.ALONE : ""));
     assertThat(done).isFalse();
   }
 

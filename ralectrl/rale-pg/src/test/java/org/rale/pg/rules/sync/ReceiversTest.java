@@ -201,6 +201,26 @@ final class ReceiversTest {
   }
 
   @Test
+  void p05OwnReceiverThatHasOnlyConnectedProvesNoOtherToBeACopy() {
+    f.disconnect(own);
+    f.report("b", "receiver=0");
+    Receiver earlier = f.connect("b", HOME, 1);
+    stepAfter(0);
+    f.standby("b", "");
+    f.now += 1000;
+
+    assertThat(msUntilDisconnected(earlier)).isEqualTo(19_000);
+  }
+
+  @Test
+  void p05OverdueReceiverIsReportedAsAnImpostorAndNoLongerAsInDoubt() {
+    f.report("b", "receiver=0");
+    assertThat(msUntilDisconnected(own)).isNotNull();
+
+    assertThat(warningsAfter(0)).singleElement().asString().contains("was disconnected");
+  }
+
+  @Test
   void p05ImpostorIsDisconnectedEverySecondAndLoggedOnce() {
     Command disconnect = new Command.Disconnect(f.connect("b", ELSEWHERE, 1).client);
     stepAfter(0);
@@ -318,6 +338,17 @@ final class ReceiversTest {
     stepAfter(100);
 
     assertThat(trustAfter(3000)).isEqualTo(trust);
+  }
+
+  @Test
+  void p05ConfirmationWithoutAPortEndsWithTheStream() {
+    f.report("b", "receiver=");
+    stepAfter(0);
+    assertThat(trustAfter(3000)).isEqualTo(Trust.VERIFIED);
+
+    f.report("b", "streaming=0");
+
+    assertThat(trustAfter(100)).isEqualTo(Trust.UNCONFIRMED);
   }
 
   @Test

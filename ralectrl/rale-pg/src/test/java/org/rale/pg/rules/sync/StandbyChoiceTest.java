@@ -28,6 +28,7 @@ import org.rale.pg.rules.sync.PrimaryFixture.Receiver;
  * <ul>
  *   <li>silent: its agent has stopped reporting
  *   <li>disconnected: it has no WAL sender
+ *   <li>behind: its WAL sender is still catching up
  *   <li>stalled, overdue: it has stopped confirming WAL, or even has timed out
  *   <li>doubted: another receiver has its name, and may be its own
  *   <li>copied: another receiver had its name, and was disconnected
@@ -35,7 +36,7 @@ import org.rale.pg.rules.sync.PrimaryFixture.Receiver;
  */
 final class StandbyChoiceTest {
   private static final Set<String> EVENTS =
-      Set.of("-", "silent", "disconnected", "stalled", "overdue", "doubted", "copied");
+      Set.of("-", "silent", "disconnected", "behind", "stalled", "overdue", "doubted", "copied");
 
   private final PrimaryFixture f = new PrimaryFixture();
 
@@ -56,6 +57,7 @@ final class StandbyChoiceTest {
           paused=1 / -                    | b       |        | c
           paused=asked / -                | b       |        | b
           disconnected / -                | b       |        | c
+          behind / -                      | b       |        | c
           silent / -                      | b       |        | c
           # Health counts more than priority, but not against a switchover.
           priority=2 delayed=1 / -        | b       |        | c
@@ -82,6 +84,7 @@ final class StandbyChoiceTest {
           silent stalled                  | b       |        | b
           silent                          |         |        |
           silent disconnected             | b       |        |
+          silent behind                   | b       |        |
           silent doubted                  | b       |        |
           state=starting                  | b       |        | b
           """)
@@ -196,6 +199,14 @@ final class StandbyChoiceTest {
   }
 
   @Test
+  void delayedStandbysThatTheKeyNamesStillCompeteByPriority() {
+    f.mayAwaitReplay = true;
+    describe("delayed=1 / delayed=1 priority=2");
+
+    assertThat(pick(quorum("b c"))).isEqualTo(quorum("c"));
+  }
+
+  @Test
   void p05StandbyIsListedOnceAndOtherReceiversNever() {
     f.standby("b", "").flushed = 400;
     f.standby("c", "");
@@ -260,6 +271,7 @@ final class StandbyChoiceTest {
           f.standby(
               name,
               words.stream().filter(w -> !EVENTS.contains(w)).collect(Collectors.joining(" ")));
+      own.streaming = !words.contains("behind");
       own.flushed -= words.contains("stalled") ? 1 : 0;
       if (words.contains("disconnected")) {
         leaving.add(own);
