@@ -63,13 +63,13 @@ final class GrantTest {
   @CsvSource(
       textBlock =
           """
-          # what the agent has seen,  is known to grant nothing
-          nothing,                    false
-          start,                      true
-          none,                       true
-          start grant,                false
-          none grant,                 false
-          start term,                 false
+          # what the agent has seen, is known to grant nothing
+          nothing,                   false
+          start,                     true
+          none,                      true
+          start grant,               false
+          none grant,                false
+          start term,                false
           """)
   void p09WarmStandbyRestartsUnlessItIsKnownToHaveLoadedNoGrant(String history, boolean known) {
     f.put("primary");

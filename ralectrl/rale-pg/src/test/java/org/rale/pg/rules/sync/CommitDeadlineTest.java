@@ -185,20 +185,20 @@ final class CommitDeadlineTest {
       delimiter = '|',
       textBlock =
           """
-          # recorded | awaited | report of b        | report of c        | waited
-          b          | 600     | lsn=500            |                    | 1000
-          b          | 0       | lsn=500            |                    | 0
-          b          | 0       | streaming=0        |                    | 1000
-          b          | 600     | lsn=500            | lsn=600            | 1000
+          # recorded | awaited | report of b        | report of c | waited
+          b          | 600     | lsn=500            |             | 1000
+          b          | 0       | lsn=500            |             | 0
+          b          | 0       | streaming=0        |             | 1000
+          b          | 600     | lsn=500            | lsn=600     | 1000
           # Replay is no reason to drop a standby, but a commit that waits for nothing is.
-          b          | 600     | lsn=600 replay=599 |                    | 0
-          b          | 600     | lsn=600 replay=600 |                    | 1000
-          b c        | 600     | lsn=500            | lsn=600            | 0
-          b c d      | 600     | lsn=500            | lsn=600            | 1000
-          b c d      | 600     | lsn=600            | lsn=600            | 0
-          b c d      | 0       | streaming=0        | streaming=0        | 1000
-                     | 0       | streaming=0        |                    | 0
-                     | 600     | lsn=600            |                    | 1000
+          b          | 600     | lsn=600 replay=599 |             | 0
+          b          | 600     | lsn=600 replay=600 |             | 1000
+          b c        | 600     | lsn=500            | lsn=600     | 0
+          b c d      | 600     | lsn=500            | lsn=600     | 1000
+          b c d      | 600     | lsn=600            | lsn=600     | 0
+          b c d      | 0       | streaming=0        | streaming=0 | 1000
+                     | 0       | streaming=0        |             | 0
+                     | 600     | lsn=600            |             | 1000
           """)
   void p12WithoutASessionTheWaitingCommitsAndTheReportsCount(
       @Nullable String named, long awaited, String ofB, @Nullable String ofC, long waitedMs) {

@@ -76,13 +76,13 @@ final class QuorumStepsTest {
       textBlock =
           """
           # was fast | is fast | named | streaming | steps
-          true  | true  | b c   | b c   | ''
-          true  | true  | b     | b c   | sync=a any1(b,c) term=1; set 1 of b, c; prompt
-          true  | true  | b c   | b     | sync=a any1(b,c) term=1; set b; prompt; sync=a any1(b) term=1
-          true  | true  | b     |       | sync=a -; set stand-in
-          false | true  | b     | b     | sync=a any1(b) term=1
-          true  | false | b     | b     | sync=a b
-          true  | false | b c   | b c   | sync=a -; set b; prompt; sync=a b
+          true       | true    | b c   | b c       | ''
+          true       | true    | b     | b c       | sync=a any1(b,c) term=1; set 1 of b, c; prompt
+          true       | true    | b c   | b         | sync=a any1(b,c) term=1; set b; prompt; sync=a any1(b) term=1
+          true       | true    | b     |           | sync=a -; set stand-in
+          false      | true    | b     | b         | sync=a any1(b) term=1
+          true       | false   | b     | b         | sync=a b
+          true       | false   | b c   | b c       | sync=a -; set b; prompt; sync=a b
           """)
   void p09KeyKeepsAPromiseDuringAChangeAndTheShortLeaseFollowsItsTerm(
       boolean wasFast, boolean fast, String named, @Nullable String streaming, String steps) {

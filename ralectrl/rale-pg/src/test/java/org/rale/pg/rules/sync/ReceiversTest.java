@@ -47,10 +47,10 @@ final class ReceiversTest {
       delimiter = '|',
       textBlock =
           """
-          # later report                       | trust
-          streaming=0                          | VERIFIED
-          receiver=0                           | UNCONFIRMED
-          receiver=4001                        | UNCONFIRMED
+          # later report | trust
+          streaming=0    | VERIFIED
+          receiver=0     | UNCONFIRMED
+          receiver=4001  | UNCONFIRMED
           """)
   void p05ConfirmationLastsWhileTheAgentReportsThatPort(String report, Trust trust) {
     stepAfter(0);
@@ -384,11 +384,11 @@ final class ReceiversTest {
   @CsvSource(
       textBlock =
           """
-          # report,   polled without a receiver after, trusted after
-          lsn=500,    1,                               10000
-          lsn=500,    0,                               3000
-          streaming=0, 1,                              3000
-          receiver=,  1,                               3000
+          # report,    polled without a receiver after, trusted after
+          lsn=500,     1,                               10000
+          lsn=500,     0,                               3000
+          streaming=0, 1,                               3000
+          receiver=,   1,                               3000
           """)
   void p05ReportOfAReceiverThatHasEndedCountsOnlyOnceItsAgentHasOutlivedItsLease(
       String report, long polledAfterMs, long trustedAfterMs) {

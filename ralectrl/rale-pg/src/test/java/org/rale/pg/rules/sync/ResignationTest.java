@@ -30,18 +30,18 @@ final class ResignationTest {
       delimiter = '|',
       textBlock =
           """
-          # quorum | alive | report of b   | keys               | has a successor
-          b        | b     |               |                    | true
-          b        | b     |               | sync=a b           | false
-          b        | b     |               | primary=a i 0      | false
-          b        | b     |               | pause=1            | false
-          b        | b     | lead=off      |                    | false
-          b        | c     |               |                    | false
-          b        | b c   | disk=strained |                    | false
-          b        | b     | delayed=1     |                    | false
-          b c      | b c   | disk=strained |                    | true
-          b c      | b     |               |                    | false
-          b c d    | b c   |               |                    | true
+          # quorum | alive | report of b   | keys          | has a successor
+          b        | b     |               |               | true
+          b        | b     |               | sync=a b      | false
+          b        | b     |               | primary=a i 0 | false
+          b        | b     |               | pause=1       | false
+          b        | b     | lead=off      |               | false
+          b        | c     |               |               | false
+          b        | b c   | disk=strained |               | false
+          b        | b     | delayed=1     |               | false
+          b c      | b c   | disk=strained |               | true
+          b c      | b     |               |               | false
+          b c d    | b c   |               |               | true
           """)
   void p12SuccessorMustBeAbleToTakeOverAtOnceAndHaveAGoodDisk(
       String quorum, String alive, @Nullable String ofB, @Nullable String keys, boolean expected) {

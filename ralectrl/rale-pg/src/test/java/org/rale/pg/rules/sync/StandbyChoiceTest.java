@@ -45,48 +45,48 @@ final class StandbyChoiceTest {
       delimiter = '|',
       textBlock =
           """
-          # standbys                      | present | target | chosen
-          - / -                           |         |        | b
-          - / -                           | c       |        | c
-          - / priority=2                  | b       |        | c
-          priority=2 / -                  | b       | c      | c
+          # standbys                            | present | target | chosen
+          - / -                                 |         |        | b
+          - / -                                 | c       |        | c
+          - / priority=2                        | b       |        | c
+          priority=2 / -                        | b       | c      | c
           # Only a server that could be promoted is worth waiting for.
-          lead=off / -                    | b       |        | c
-          lead=off                        | b       |        |
-          state=starting / -              | b       |        | c
-          paused=1 / -                    | b       |        | c
-          paused=asked / -                | b       |        | b
-          disconnected / -                | b       |        | c
-          behind / -                      | b       |        | c
-          silent / -                      | b       |        | c
+          lead=off / -                          | b       |        | c
+          lead=off                              | b       |        |
+          state=starting / -                    | b       |        | c
+          paused=1 / -                          | b       |        | c
+          paused=asked / -                      | b       |        | b
+          disconnected / -                      | b       |        | c
+          behind / -                            | b       |        | c
+          silent / -                            | b       |        | c
           # Health counts more than priority, but not against a switchover.
-          priority=2 delayed=1 / -        | b       |        | c
-          priority=2 disk=slow / -        | b       |        | c
-          priority=2 barred=1 / -         | b       |        | c
-          priority=2 LIBRARY_MISSING / -  | b       |        | c
-          barred=1 / LIBRARY_MISSING      | b       |        | c
-          - / delayed=1                   | b       | c      | c
-          - / barred=1                    | b       | c      | c
-          delayed=1 barred=1 / delayed=1  | b       |        | c
-          delayed=1 LIBRARY_MISSING / delayed=1 | b |        | b
-          HOT_STANDBY_PENDING / -         | b       |        | b
+          priority=2 delayed=1 / -              | b       |        | c
+          priority=2 disk=slow / -              | b       |        | c
+          priority=2 barred=1 / -               | b       |        | c
+          priority=2 LIBRARY_MISSING / -        | b       |        | c
+          barred=1 / LIBRARY_MISSING            | b       |        | c
+          - / delayed=1                         | b       | c      | c
+          - / barred=1                          | b       | c      | c
+          delayed=1 barred=1 / delayed=1        | b       |        | c
+          delayed=1 LIBRARY_MISSING / delayed=1 | b       |        | b
+          HOT_STANDBY_PENDING / -               | b       |        | b
           # Without fast failover, only a timeout costs a standby its place.
-          stalled / -                     | b       |        | b
-          overdue / -                     | b       |        | c
-          overdue                         | b       |        |
+          stalled / -                           | b       |        | b
+          overdue / -                           | b       |        | c
+          overdue                               | b       |        |
           # A name that an impostor uses is the last resort.
-          copied / -                      | b       |        | c
-          doubted / -                     | b       |        | c
-          copied                          |         |        | b
-          doubted                         | b       |        |
+          copied / -                            | b       |        | c
+          doubted / -                           | b       |        | c
+          copied                                |         |        | b
+          doubted                               | b       |        |
           # A silent agent does not cost the second copy.
-          silent                          | b       |        | b
-          silent stalled                  | b       |        | b
-          silent                          |         |        |
-          silent disconnected             | b       |        |
-          silent behind                   | b       |        |
-          silent doubted                  | b       |        |
-          state=starting                  | b       |        | b
+          silent                                | b       |        | b
+          silent stalled                        | b       |        | b
+          silent                                |         |        |
+          silent disconnected                   | b       |        |
+          silent behind                         | b       |        |
+          silent doubted                        | b       |        |
+          state=starting                        | b       |        | b
           """)
   void p05OneStandbyIsChosen(
       String standbys, @Nullable String present, @Nullable String target, @Nullable String chosen) {
@@ -222,14 +222,14 @@ final class StandbyChoiceTest {
       textBlock =
           """
           # pg1 is in zone x, and pg2 asks.
-          # report of pg2      | pg2 may lead | other keys                       | satisfied
-          streaming=1          | true         |                                  | true
-          streaming=0          | true         |                                  | false
-          streaming=1          | false        |                                  | false
-          streaming=1 lead=off | true         |                                  | true
-          streaming=1 paused=1 | true         |                                  | false
-          streaming=1 zone=y   | true         | server/pg3=zone=y                | false
-          streaming=0          | false        | node/pg3=state=replica streaming=1 | true
+          # report of pg2      | pg2 may lead | other keys                                  | satisfied
+          streaming=1          | true         |                                             | true
+          streaming=0          | true         |                                             | false
+          streaming=1          | false        |                                             | false
+          streaming=1 lead=off | true         |                                             | true
+          streaming=1 paused=1 | true         |                                             | false
+          streaming=1 zone=y   | true         | server/pg3=zone=y                           | false
+          streaming=0          | false        | node/pg3=state=replica streaming=1          | true
           streaming=0          | true         | node/pg3=state=replica streaming=1 lead=off | false
           """)
   void modeStrictIsForeseenWithTheLocalSettingsInPlaceOfTheReportedOnes(
