@@ -9,6 +9,7 @@ import static org.rale.pg.rules.SiteFixture.siteText;
 import static org.rale.pg.rules.SiteFixture.standby;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -23,6 +24,7 @@ import org.rale.agentkeys.Key;
 import org.rale.agentkeys.OtherSite;
 import org.rale.agentkeys.Position;
 import org.rale.agentkeys.Site;
+import org.rale.agentkeys.SiteHints;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.Traits;
 import org.rale.agentkeys.Update;
@@ -517,6 +519,48 @@ final class SiteAgentTest {
     f.serve();
 
     assertThat(report(f, AgentReport.State.PRIMARY).abandoned()).isZero();
+  }
+
+  @Test
+  void p19AddressOfALocalServerIsNeverTakenForTheOtherSites() {
+    f.put("node/pg1");
+    f.answer("x", "servers=x/x:5432,z/db1:5432");
+
+    assertThat(f.sites().other().servers()).containsOnlyKeys("x");
+  }
+
+  @Test
+  void agentWakesForItsNextQuestionOnlyWhileItsSiteIsPaired() {
+    silence(f);
+    assertThat(f.sites().remote.dueAt()).isEqualTo(f.now + 1000);
+
+    f.site("role=unpaired number=4");
+    read(f);
+    assertThat(f.sites().remote.dueAt()).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void p18ServerReportsThatItIsUnaskedUntilAnAgentOfTheOtherSiteCalls() {
+    assertThat(f.sites().status(f.seen(), Position.ZERO).unasked()).isTrue();
+
+    f.sites().remote.called(Map.of("x", X));
+    assertThat(f.sites().status(f.seen(), Position.ZERO).unasked()).isFalse();
+  }
+
+  @Test
+  void primaryIsNotLostWhileTheOtherSiteMayStillBeFailingOver() {
+    read(f);
+    f.now += 59_999;
+
+    assertThat(f.sites().status(f.seen(), Position.ZERO).primaryLost()).isFalse();
+  }
+
+  @Test
+  void p20SiteThatWasReplacedGetsTheHintForThat() {
+    f.site(WRITING);
+    f.other(REPLACED);
+
+    assertThat(elect(f)).contains(SiteHints.REPLACED);
   }
 
   private static ServerReport report(SiteFixture f, AgentReport.State state) {
