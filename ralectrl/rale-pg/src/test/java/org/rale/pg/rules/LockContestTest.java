@@ -146,7 +146,17 @@ final class LockContestTest {
         .unless("the standby has failed too", f -> rival(f, "streaming=1 yields=1"))
         .unless("it is barred", f -> rival(f, "streaming=1 barred=1"))
         .unless("it is stopped", f -> rival(f, "state=dead"))
+        .unless("the quorum needs a second one", f -> f.put("sync=pg2 any1(pg1,pg3) term=7"))
+        .evenIf("another standby has failed", f -> besideFailedStandby(f, "streaming=1"))
+        .unless("that has, and it is barred", f -> besideFailedStandby(f, "streaming=1 barred=1"))
+        .unless("that has, and it is stopped", f -> besideFailedStandby(f, "state=dead"))
         .tests();
+  }
+
+  private static void besideFailedStandby(SiteFixture f, String rival) {
+    f.put("sync=pg2 any2(pg1,pg3) term=7");
+    f.member("pg3", "state=replica streaming=1 yields=1");
+    rival(f, rival);
   }
 
   @Test

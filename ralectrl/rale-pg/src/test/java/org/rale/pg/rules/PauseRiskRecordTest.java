@@ -64,6 +64,13 @@ final class PauseRiskRecordTest {
   }
 
   @Test
+  void keyWithoutAReadableRiskIsDeleted() {
+    f.put(KEY + "?");
+
+    assertThat(step(f, keeper, EMPTY)).contains("writes pause-risks=null");
+  }
+
+  @Test
   void emptyUnloggedTablesAreNoRisk() {
     assertThat(step(f, keeper, EMPTY.withUnlogged(TABLES))).isEmpty();
   }

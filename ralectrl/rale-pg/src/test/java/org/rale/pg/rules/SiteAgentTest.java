@@ -28,6 +28,7 @@ import org.rale.agentkeys.SiteHints;
 import org.rale.agentkeys.SiteState;
 import org.rale.agentkeys.Traits;
 import org.rale.agentkeys.Update;
+import org.rale.pg.rules.cycle.Observations;
 import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.ServerReport;
 import org.rale.pg.rules.model.SiteMark;
@@ -561,6 +562,105 @@ final class SiteAgentTest {
     f.other(REPLACED);
 
     assertThat(elect(f)).contains(SiteHints.REPLACED);
+  }
+
+  @Test
+  void p20SiteThatWasOnlySupersededGetsAnotherHint() {
+    f.site(WRITING);
+    f.other("role=writing number=5");
+
+    assertThat(elect(f)).contains(SiteHints.SUPERSEDED);
+  }
+
+  @Test
+  void p24ServerThatIsStillStartingKeepsItsSettingsAfterADrill() {
+    f.site(DRILL);
+    var _ = f.sites().drill.starting(f.seen());
+    f.site(FOLLOWING + " serial=2");
+    f.server = Observations.server("starting");
+    read(f);
+
+    assertThat(f.sites().drill.needsRestart(f.seen())).isFalse();
+  }
+
+  @Test
+  void anotherServerOnTheDrillsPortIsNotTakenForTheMissingOne() {
+    f.site(WRITING);
+    silence(f);
+    Address moved = new Address("x", 15_432);
+    f.reply(new SiteReply.Answer(moved, SiteFixture.report("y", ""), false, 0, 0, 0, 0, false));
+
+    assertThat(f.sites().other().servers()).isEqualTo(Map.of("x", X, "y", Y));
+  }
+
+  @Test
+  void errorOtherThanARefusedLoginIsReportedAsAFailure() {
+    f.reply(new SiteReply.ErrorReply(X, false, "too many clients"));
+
+    assertThat(f.sites().status(f.seen(), Position.ZERO).remote())
+        .extracting(AgentSiteView.Remote::condition)
+        .containsExactly(AgentSiteView.Condition.FAILING, AgentSiteView.Condition.UNKNOWN);
+  }
+
+  @Test
+  void p18WritableServerOfAFollowingSiteIsNeitherSettledNorADrills() {
+    f.server = SiteFixture.writable();
+
+    assertThat(report(f, AgentReport.State.PRIMARY))
+        .returns(false, ServerReport::settled)
+        .returns(false, ServerReport::drill);
+  }
+
+  @Test
+  void p17PrimaryIsMarkedWithANewNumberWithoutStopping() {
+    f.site(WRITING);
+    f.serve();
+    f.site("role=writing number=6");
+
+    assertThat(report(f, AgentReport.State.PRIMARY).site().number()).isEqualTo(6);
+  }
+
+  @Test
+  void newServerOfTheOtherSiteIsRecordedAfterAShortPause() {
+    f.put("node/pg1");
+    f.answer("x", "servers=x/x:5432,z/z:5432");
+    assertThat(f.decide(f.sites()::record)).contains("z/z:5432");
+    f.now += 199;
+    assertThat(f.decide(f.sites()::record)).isEmpty();
+    f.now += 1;
+    assertThat(f.decide(f.sites()::record)).contains("z/z:5432");
+  }
+
+  @TestFactory
+  Stream<DynamicTest> p07BeginningOfASplitIsRecordedOnceAndOnlyByAWritablePrimary() {
+    return new Guarded(
+            "writes site-split",
+            f -> {
+              f.site(WRITING);
+              f.serve();
+            },
+            f -> f.decide(f.sites()::record))
+        .unless("it is known", f -> f.put("site-split=version=1 number=4 since=5"))
+        .unless("its server is not writable", f -> f.server = Observations.server("starting"))
+        .unless(
+            "there has been none",
+            f -> {
+              f.other("role=following number=5");
+              read(f);
+            })
+        .tests();
+  }
+
+  @Test
+  void lagIsMeasuredAgainstARecentPositionOfTheSiteThatWrites() {
+    f.put("position=3 450");
+    f.answer("x", PRIMARY);
+    f.now += 9999;
+    assertThat(f.sites().isLagUnknown(f.seen())).isFalse();
+
+    f.site(WRITING);
+    read(f);
+    assertThat(f.sites().primaryPosition(f.seen())).isEqualTo(new Position(3, 450));
   }
 
   private static ServerReport report(SiteFixture f, AgentReport.State state) {

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.pg.rules.SiteFixture.X;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.agentkeys.Address;
 import org.rale.agentkeys.AgentReport.Delay;
 import org.rale.agentkeys.ClusterState;
+import org.rale.agentkeys.Problem;
+import org.rale.agentkeys.ProblemCode;
 import org.rale.agentkeys.StoredValue;
+import org.rale.pg.rules.model.Policy;
 import org.rale.pg.rules.model.Server;
 import org.rale.pg.rules.model.Server.Replay;
 
@@ -190,6 +194,56 @@ final class StandbyClaimsTest {
     f.put("primary=pg1 i 3");
     poll(1);
     assertThat(lag()).as("replay has fallen behind").isEqualTo(UNKNOWN);
+  }
+
+  @Test
+  void otherWarningsDoNotHideTheLag() {
+    f.warnings = List.of(Problem.of(ProblemCode.TASK_FAILED, "any"));
+    poll(0);
+
+    assertThat(lag()).isEqualTo(500);
+  }
+
+  @Test
+  void toleratedPauseEndsNoClaim() {
+    Policy usual = f.seen().policy();
+    Policy cautious =
+        new Policy(
+            usual.node(),
+            usual.address(),
+            10_000,
+            1500,
+            usual.mode(),
+            5000,
+            1500,
+            30_000,
+            0,
+            true,
+            true,
+            true,
+            usual.traits().withTolerance(5000),
+            "",
+            true,
+            0);
+
+    assertThat(Freshness.promiseMs(cautious)).isEqualTo(Freshness.promiseMs(usual) + 5000);
+  }
+
+  @Test
+  void restartEndsAWaitForTheDelay() {
+    streaming = false;
+    delayed = true;
+    replay = Replay.DELAYED;
+    poll(0);
+    f.stop();
+    assertThat(delay.onlyWaits(f.seen())).isFalse();
+
+    freshness.observe(f.seen());
+    delay.observe(f.seen());
+    replay = Replay.IDLE;
+    replayed++;
+    poll(1);
+    assertThat(reportedDelay()).isEqualTo(Delay.SET);
   }
 
   private Delay reportedDelay() {

@@ -174,6 +174,20 @@ final class DataCrashTest {
   }
 
   @Test
+  void halfDiscardedStagingDirectoryIsStillKnownAsRalePgs() throws Exception {
+    Staging staging = new Staging(host);
+    staging.begin(15);
+    write(staging.file("wal/" + SEGMENT), "");
+
+    interrupt(
+        staging::discard,
+        () -> {
+          staging.discard();
+          assertThat(Disk.list(home.resolve("data.staging"))).isEmpty();
+        });
+  }
+
+  @Test
   void p14ConversionBeginsAndEndsDurably() throws Exception {
     Staging staging = new Staging(host);
     staging.begin(15);

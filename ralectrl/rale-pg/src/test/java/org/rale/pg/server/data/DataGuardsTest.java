@@ -13,9 +13,11 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -368,6 +370,52 @@ final class DataGuardsTest {
 
     assertThat(Files.readSymbolicLink(link)).isEqualTo(space);
     assertThat(link.resolve(TABLE)).hasContent("rows");
+  }
+
+  @Test
+  void tablespaceThatLeavesTheDataDirectoryStaysPrivate() throws Exception {
+    Path link = tablespace(data, data.resolve("space"));
+    Locations locations = new Locations(host);
+
+    locations.move(locations.outsideOf(new DataLayout(data)));
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(link)))
+        .isEqualTo("rwx------");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void serverOnANewDatabaseIsEndedBeforeThatIsDiscarded(boolean wholly) throws Exception {
+    staging.begin(15);
+    // A process is recognized by its name and its directory. This one ends on QUIT.
+    Path program = write(home.resolve("postgres"), "#!/bin/sh\necho\nread line\n");
+    assertThat(program.toFile().setExecutable(true)).isTrue();
+    Process server =
+        new ProcessBuilder("env", "--default-signal", program.toString())
+            .directory(database(staging.database()).toFile())
+            .start();
+    try {
+      assertThat(server.getInputStream().read()).isEqualTo('\n');
+
+      if (wholly) {
+        staging.discard();
+      } else {
+        staging.discardDatabase();
+      }
+
+      assertThat(server.waitFor(10, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      server.destroyForcibly();
+    }
+  }
+
+  @Test
+  void workWithRoomToSpareIsNotGivenUp() throws Exception {
+    assertThat(staging.isShortOfRoom()).isFalse();
+    staging.begin(15);
+    tablespace(database(staging.database()), space);
+
+    assertThat(staging.isShortOfRoom()).isFalse();
   }
 
   private static void inflate(Path file) throws IOException {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -173,6 +174,32 @@ final class OwnFilesTest {
     assertThat(Disk.list(home.resolve("data.aside/saved")))
         .hasSize(2)
         .allMatch(Files::isSymbolicLink);
+  }
+
+  @Test
+  void smallDirectoryWithALinkToAFileIsCopiedToAPrivatePlace() throws Exception {
+    Path link = Files.createDirectory(data.resolve("keys")).resolve("current");
+    Files.createSymbolicLink(link, home.resolve("conf"));
+
+    files.setAside(1 << 20);
+
+    assertThat(link).exists();
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(home.resolve("data.aside"))))
+        .isEqualTo("rwx------");
+  }
+
+  @Test
+  void pipeIsMovedInsteadOfCopied() throws Exception {
+    Path pipe = data.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+
+    files.setAside(1 << 20);
+    assertThat(pipe).doesNotExist();
+
+    files.putBack();
+    assertThat(pipe).exists();
   }
 
   @Test
