@@ -129,6 +129,26 @@ final class RevisionGapTest {
   }
 
   @Test
+  void S_28_clockIsUsedUntilItsRevisionNearsFifteenDigits() {
+    long end = Instant.parse("2082-01-15T08:00:00Z").toEpochMilli();
+    assertThat(restored(40, end - 1)).isLessThan(900_000_000_000_000L);
+    assertThat(RevisionGap.skip(backup(40, 3), storage, end).byClock()).isFalse();
+  }
+
+  @Test
+  void S_28_recordsBeforeTheDamageOfTheReplacedFileCount() throws Exception {
+    replacedFile(Samples.write(2, 90, 1), Samples.large(91, 1, 1, 20_000), Samples.vote(2, NODE));
+    storage.flip(Layout.FILE, Layout.HEADER_BYTES + 20_000, 1);
+    assertThat(withoutClock(backup(40, 3)).index()).isEqualTo(90 + 1_000_000_001);
+  }
+
+  @Test
+  void S_28_olderSnapshotInTheReplacedFileDoesNotLowerTheMargin() throws Exception {
+    NewCluster.write(storage, backup(30, 1), SELF, new Random(2));
+    assertThat(withoutClock(backup(40, 3)).index()).isEqualTo(40 + 1_000_000_001);
+  }
+
+  @Test
   void S_28_tableIsCompactedAtTheEndOfTheGap() {
     NewCluster.Source source = RevisionGap.skip(backup(40, 3), storage, NOW).source();
     assertThat(source.table().appliedIndex()).isEqualTo(source.index());
