@@ -38,4 +38,17 @@ final class ForeignFileTest {
   void fileIsKeptAtItsOwnersAddressOrIfNoOtherMemberIsConfigured(int nodeId, String host) {
     assertThat(advice(nodeId, host)).isEmpty();
   }
+
+  /** The configuration has the rale port of one member, and the dstore port of another. */
+  @ParameterizedTest
+  @CsvSource({"1, 1", "3, 3", "9, 1"})
+  void configuredIdDecidesBetweenTwoMembersAtTheAddress(int nodeId, int named) {
+    Membership members =
+        new Membership(
+            IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> new Member(id, "n" + id, "h", 7400 + id, 7500 + id, id, true))
+                .toList());
+    assertThat(ForeignFile.advice(members, 2, nodeId, new Location("h", 7401, 7503)).orElseThrow())
+        .contains("address is that of member " + named);
+  }
 }

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.BackupFile;
 import org.rale.clusterdb.Batch;
@@ -34,6 +36,7 @@ import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.NewCluster;
 import org.rale.clusterdb.Survey;
 import org.rale.dstore.DStore;
 import org.rale.dstore.Origin;
@@ -142,14 +145,16 @@ class FreshStartTest {
   }
 
   private void aNodeBeside(Member second) throws Exception {
-    Membership three =
-        new Membership(List.of(member(1, true), second, member(3, false), member(4, true)));
+    aFileOf(1, member(1, true), second, member(3, false), member(4, true));
+  }
+
+  private void aFileOf(int owner, Member... members) throws Exception {
     StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"));
     try (FileStorage storage = FileStorage.open(data);
-        ClusterDb db = ClusterDb.open(storage, 1, new SplittableRandom(1)).db()) {
+        ClusterDb db = ClusterDb.open(storage, owner, new SplittableRandom(1)).db()) {
       List<Entry> entries =
           List.of(
-              new Entry(1, 1, new Payload.Members(three)),
+              new Entry(1, 1, new Payload.Members(new Membership(List.of(members)))),
               new Entry(2, 3, new Payload.Command(StoreCodec.encode(put))));
       db.perform(new DiskTask.Join(0, OLD, new Batch(new HardState(4, 2), entries, 0)));
     }
@@ -727,5 +732,171 @@ class FreshStartTest {
     Files.writeString(record, "version=2\n");
     assertThat(run(null, "--restore", backup().toString(), "--replace")).isEqualTo(ExitCode.FAILED);
     assertThat(keptFiles()).isEmpty();
+  }
+
+  @Test
+  void recordProtectsTheDataOnlyFromTheBackupThatItNames() throws Exception {
+    aNodeOfThree();
+    Path backup = backup();
+    assertThat(replaces(backup)).isTrue();
+    assertThat(run(null, "--restore", dir.resolve("absent").toString(), "--replace"))
+        .isEqualTo(ExitCode.FAILED);
+    assertThat(refusalOf("--restore", backup.toString())).contains("already exists");
+    try (ClusterDbFile own = ClusterDbFile.open(data.resolve("cluster.db"))) {
+      backupOf(own.identity().clusterId(), 6);
+    }
+    assertThat(replaces(Files.move(backup, dir.resolve("later")))).isTrue();
+  }
+
+  @Test
+  void restoreLeftInTheStartCommandIsRecognizedUnderAnotherSpellingOfItsPath() throws Exception {
+    aNodeOfThree();
+    Path backup = backup();
+    assertThat(replaces(backup)).isTrue();
+    Files.delete(backup);
+    assertThat(replaces(Path.of("").toAbsolutePath().relativize(backup))).isFalse();
+  }
+
+  @Test
+  void restoreLeftInTheStartCommandDoesNotReplaceAnUnreadableFile() throws Exception {
+    aNodeOfThree();
+    assertThat(replaces(backup())).isTrue();
+    Files.writeString(data.resolve("cluster.db"), "damaged");
+    assertThat(replaces(backupOf(OLD, 6))).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoreThatNoStartCouldRepeatIsNotRecorded(boolean exits) throws Exception {
+    Path backup = backup();
+    assertThat(
+            exits
+                ? run(null, "--restore", backup.toString(), "--replace", "--exit-when-done")
+                : run(null, "--restore", backup.toString()))
+        .isZero();
+    assertThat(replaces(backup)).isTrue();
+  }
+
+  @Test
+  void forceNewClusterWithExitWhenDoneIsNotRecorded() throws Exception {
+    aNodeOfThree();
+    assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID, "--exit-when-done")).isZero();
+    assertThat(refusalOf("--force-new-cluster", "--confirm", OLD_ID)).contains("only voting");
+  }
+
+  @Test
+  void recordOfAForcedClusterCoversOnlyAStartWithTheSameIdInAnyCase() throws Exception {
+    aNodeOfThree();
+    assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID.toUpperCase(Locale.ROOT)))
+        .isZero();
+    assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
+    assertThat(err()).contains("is not repeated");
+    assertThat(refusalOf("--force-new-cluster", "--confirm", OLD_ID, "--exit-when-done"))
+        .contains("only voting");
+    assertThat(refusalOf("--force-new-cluster", "--confirm", "0000000000000001"))
+        .contains("only voting");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void questionBeforeAForcedClusterWarnsOnlyALearner(boolean voter) throws Exception {
+    try (FakeMember other = new FakeMember(2)) {
+      other.clusterId = OLD;
+      other.noRead = NO_LEADER;
+      aFileOf(
+          1,
+          member(1, voter),
+          new Member(2, "node2", "127.0.0.1", 2, other.server().port(), 92, true));
+      String question = refusalOf("--force-new-cluster");
+      assertThat(question).contains(data.resolve("cluster.db") + " of node 1 holds:");
+      assertThat(question.contains("Node 1 is a learner")).isEqualTo(!voter);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void S_24_fileOfAnotherMemberIsCalledACopyAndLeftAlone(boolean restores) throws Exception {
+    aFileOf(2, member(1, true), member(2, true));
+    byte[] before = bytes();
+    assertThat(
+            restores
+                ? run(null, "--restore", backup().toString(), "--replace")
+                : run(null, "--force-new-cluster", "--confirm", OLD_ID))
+        .isEqualTo(ExitCode.BAD_DATA);
+    assertThat(err()).contains("belongs to node 2", "a copy of node 2's file");
+    assertThat(bytes()).isEqualTo(before);
+    assertThat(keptFiles()).isEmpty();
+  }
+
+  @Test
+  void foreignFileWhoseHeaderAloneIsReadableIsStillRefused() throws Exception {
+    aFileOf(2, member(1, true), member(2, true));
+    byte[] damaged = bytes();
+    damaged[4096 + 30] ^= 4;
+    Files.write(data.resolve("cluster.db"), damaged);
+    assertThat(run(null, "--restore", backup().toString(), "--replace"))
+        .isEqualTo(ExitCode.BAD_DATA);
+    assertThat(err()).contains("belongs to node 2", "Correct node_id");
+  }
+
+  @Test
+  void S_21_fileThatMayLackWritesIsNotForcedIntoANewCluster() throws Exception {
+    aNodeOfThree();
+    Files.createFile(data.resolve("cluster.db.lost"));
+    assertThat(refusalOf("--force-new-cluster", "--confirm", OLD_ID))
+        .contains("was removed or changed while the node ran");
+  }
+
+  @Test
+  void restoreEndsAnUnfinishedRejoin() throws Exception {
+    FileStorage.open(data).close();
+    Path note = Files.createFile(data.resolve("cluster.rejoin"));
+    assertThat(run(null, "--restore", backup().toString(), "--exit-when-done")).isZero();
+    assertThat(note).doesNotExist();
+    assertThat(err()).doesNotContain("is kept as");
+  }
+
+  @Test
+  void restoreThatCannotWriteLeavesTheOldFileUnderItsOwnNameAlone() throws Exception {
+    String backup = backup().toString();
+    aNodeOfThree();
+    byte[] before = bytes();
+    Files.createDirectories(data.resolve("cluster.db.new/obstacle"));
+    assertThat(run(null, "--restore", backup, "--replace")).isEqualTo(ExitCode.FAILED);
+    assertThat(bytes()).isEqualTo(before);
+    assertThat(keptFiles()).isEmpty();
+
+    Files.delete(data.resolve("cluster.db"));
+    assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.FAILED);
+    assertThat(err()).contains("cluster.db.new");
+  }
+
+  @Test
+  void S_28_restoreWarnsIfTheReplacedFileIsAheadOfTheClock() throws Exception {
+    assertThat(restoredWith("")).doesNotContain("clock");
+    long ahead = 900_000_000_000_000L;
+    DStore table = new DStore();
+    table.skip(ahead);
+    try (FileStorage storage = FileStorage.open(data)) {
+      NewCluster.write(
+          storage,
+          new NewCluster.Source(new Identity(OLD, 1, 1), ahead, 1, 1, Membership.NONE, table),
+          member(1, true),
+          new SplittableRandom(1));
+    }
+    assertThat(restoredWith("")).contains("clock is wrong", "fencing tokens will repeat");
+    assertThat(newCluster().lastIndex()).isGreaterThan(ahead + GAP);
+  }
+
+  @Test
+  void eachRestoreHasAMarkOfItsOwn() throws Exception {
+    String backup = backup("pg/a/system").toString();
+    List<Bytes> marks = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
+      marks.add(newCluster().table().get(Bytes.utf8("pg/a/restored")).value());
+    }
+    assertThat(marks).doesNotHaveDuplicates();
+    assertThat(err()).contains("--rejoin --replace --exit-when-done --server 127.0.0.1:7401\n");
   }
 }

@@ -18,7 +18,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.raft.Membership;
 import org.rale.wire.Identity;
 
-/** What a restore does to the keys of Patroni. */
+/** What a restore does to the keys of Patroni and rale-pg. */
 class StaleKeysTest {
   private static final List<String> OTHERS =
       List.of("members/pg1", "members/leader", "history", "status", "failsafe", "leader2");
@@ -100,5 +100,44 @@ class StaleKeysTest {
     assertThat(notes).hasSize(21);
     assertThat(notes.getFirst()).endsWith(": /service/?1000/leader");
     assertThat(notes.getLast()).contains("980 more");
+  }
+
+  @Test
+  void clusterAtTheRootIsFoundAndOneWithoutLocksIsNotNamed() throws Exception {
+    patroni("/");
+    put("/idle/initialize", "1");
+    put("/idle/config", "{}");
+    assertThat(restore().notes()).singleElement().asString().endsWith(": /leader");
+    assertThat(keys()).doesNotContain("/leader");
+  }
+
+  @Test
+  void twentyClustersAreAllNamed() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      patroni("/service/" + i + "/");
+    }
+    assertThat(restore().notes()).hasSize(20).allMatch(note -> note.endsWith("/leader"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {997, 998, 999})
+  void clusterAtTheEndOfAPageIsFoundOnce(int earlierKeys) throws Exception {
+    for (int i = 0; i < earlierKeys; i++) {
+      put("/a" + i, "");
+    }
+    patroni("/service/demo/");
+    assertThat(restore().notes()).singleElement().asString().endsWith(": /service/demo/leader");
+  }
+
+  @Test
+  void agentsLearnWhichRestoreItWasAndOtherDirectoriesKeepTheirOrder() throws Exception {
+    put("pg/main/system", "1");
+    put("pg/own/system2", "1");
+    put("pg-config/own/order", "mine");
+    restore();
+    assertThat(table.get(Bytes.utf8("pg/main/restored")).value()).isEqualTo(Bytes.utf8("a"));
+    assertThat(keys())
+        .filteredOn(key -> key.contains("/own/"))
+        .containsExactly("pg-config/own/order", "pg/own/system2");
   }
 }
