@@ -2,21 +2,33 @@ package org.rale.ralectrl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.rale.bytes.Bytes.utf8;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.MalformedException;
+import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.ConnectionSecurity;
+import org.rale.client.connection.RangePages;
+import org.rale.client.connection.ServerAddress;
+import org.rale.client.output.Failure;
 import org.rale.dstore.DStore;
 import org.rale.dstore.Item;
 import org.rale.dstore.Origin;
@@ -27,6 +39,8 @@ import org.rale.dstore.StoreLimits;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
+import org.rale.ralectrl.keys.ExportFile;
+import org.rale.ralectrl.keys.Import;
 import org.rale.replica.requests.Responses;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
@@ -37,6 +51,7 @@ import org.rale.request.Response;
 @Timeout(120)
 final class ImportTest {
   private static final String SYNC = "pg/main/sync";
+  private static final int SIGTERM = 15;
 
   private final DStore table = new DStore();
 
@@ -46,7 +61,15 @@ final class ImportTest {
   /** Runs between the import's read and each of its writes. */
   private Runnable beforeWrite = () -> {};
 
+  private volatile Runnable onRequest = () -> {};
+
   private Predicate<Request> forbidden = _ -> false;
+
+  /** The reply to a request that is {@link #forbidden}. */
+  private Response refusal = Response.Failed.of(ErrorCode.FORBIDDEN, "no right");
+
+  /** All requests but STATUS. */
+  private final List<Request> requests = new CopyOnWriteArrayList<>();
 
   @Test
   void overwriteReplacesOtherValuesAndLeavesEqualOnesAlone() throws IOException {
@@ -203,6 +226,204 @@ final class ImportTest {
         .doesNotContain("Nothing was written", "may have been written");
   }
 
+  @Test
+  void signalDuringTheCheckOfTheFileSendsNothing(@TempDir Path directory) throws Exception {
+    Failure failure = interrupted(items("a"), /* afterRequests= */ 0, directory);
+
+    assertThat(failure.exitCode()).isEqualTo(128 + SIGTERM);
+    assertThat(failure.details()).containsExactly("Nothing was written.");
+    assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void signalEndsTheSearchForClusters(@TempDir Path directory) throws Exception {
+    interrupted(items("pg/a/x", "pg/b/x"), /* afterRequests= */ 1, directory);
+
+    assertThat(requests).as("the two directories of the first cluster").hasSize(2);
+  }
+
+  @Test
+  void signalLetsTheBatchEndAndPreventsTheNext(@TempDir Path directory) throws Exception {
+    // The requests are the probe of the longest value, a read, and the first write.
+    Failure failure =
+        interrupted(fullBatch() + "," + items("z"), /* afterRequests= */ 3, directory);
+
+    assertThat(table.size()).isEqualTo(StoreLimits.MAX_TXN_PARTS);
+    assertThat(failure.details()).singleElement().asString().startsWith("Keys written: 128.");
+    assertThat(failure.hint()).startsWith("Repeat the command");
+  }
+
+  /** Each key has one byte, and counts twice, since it is in a condition too. */
+  @ParameterizedTest
+  @CsvSource({
+    "262142 262142, 1",
+    "262142 262143, 2",
+    "200000 200000 200000 200000, 2",
+    "0 600000 0, 3"
+  })
+  void batchHoldsHalfAMegabyteOrOneLongerItem(String lengths, int batches) throws IOException {
+    List<String> items = new ArrayList<>();
+    for (String length : lengths.split(" ")) {
+      items.add(entry(String.valueOf(items.size()), "v".repeat(Integer.parseInt(length))));
+    }
+
+    assertThat(load(String.join(",", items)).exit()).isZero();
+
+    assertThat(table.size()).isEqualTo(items.size());
+    assertThat(writes).isEqualTo(batches);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a a", "a a b", "a b a", "b a b c"})
+  void keyThatOccursTwiceIsRefusedWhereverItIs(String keys) throws IOException {
+    assertThat(load(items(keys.split(" "))).err()).contains("twice", "Nothing was written.");
+    assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void unsortedFileIsComparedWithTheStoreLikeASortedOne() throws IOException {
+    put("a", "v", 0);
+    put("c", "old", 0);
+
+    load(items("c", "a", "b"), "--overwrite")
+        .printed("written 2, unchanged 1, kept 0, skipped 0\n");
+  }
+
+  @Test
+  void batchIsReadFirstUnlessAllKeysOfThePreviousOneWereMissing() throws IOException {
+    put("0000", "v", 0);
+    put("z", "v", 0);
+
+    load(fullBatch() + "," + items("z")).printed("written 127, unchanged 2, kept 0, skipped 0\n");
+
+    assertThat(writes).isEqualTo(1);
+  }
+
+  @Test
+  void equalKeyOfAStoredClusterIsNoErrorAfterABatchOfMissingKeys() throws IOException {
+    put(SYNC, "pg1 -", 0);
+    put("pg/main/a", "v", 0);
+
+    load(fullBatch() + "," + items("pg/main/a"))
+        .printed("written 128, unchanged 1, kept 0, skipped 0\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"INTERNAL, Ask the operator., false", "UNKNOWN_OUTCOME, Repeat the command, true"})
+  void otherFailureOfAWriteWithoutAReadEndsTheImport(ErrorCode code, String hint, boolean unknown)
+      throws IOException {
+    refusal = new Response.Failed(code, "failed", null, "Ask the operator.", 0);
+    forbidden = request -> writes > 0 && !request.isRead();
+
+    Program.Run run = load(fullBatch() + "," + items("y", "z"));
+
+    assertThat(run.err()).contains("Keys written: 128.", hint);
+    assertThat(run.err().contains("from \"y\" to \"z\" may have been written")).isEqualTo(unknown);
+    assertThat(requests).filteredOn(Request.Read.class::isInstance).hasSize(1);
+  }
+
+  @Test
+  void unknownOutcomeOfTheProbeHasWrittenNothing() throws IOException {
+    refusal = Response.Failed.of(ErrorCode.UNKNOWN_OUTCOME, "failed");
+    forbidden = _ -> true;
+
+    assertThat(load(items("a")).err()).contains("Nothing was written.");
+  }
+
+  @Test
+  void onlyALackOfRightsLeadsToReadsOfSingleKeys() throws IOException {
+    refusal = Response.Failed.of(ErrorCode.INTERNAL, "failed");
+    forbidden = Request::coversRange;
+
+    assertThat(load(items("a", "z")).err()).contains("Nothing was written.");
+    assertThat(table.size()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pg1 -, 0", "pg1 pg2, 2"})
+  void keyThatAppearsDuringTheImportClosesItsDirectoryOnlyIfItIsCertainlyAnAgents(
+      String sync, int written) throws IOException {
+    put("pg/main/a", "old", 0);
+    beforeWrite =
+        () -> {
+          put("pg/main/a", "theirs", 0);
+          put(SYNC, sync, 0);
+          beforeWrite = () -> {};
+        };
+
+    assertThat(load(items("pg/main/a", "pg/main/z"), "--overwrite").out())
+        .startsWith("written " + written + ",");
+  }
+
+  @Test
+  void directoryIsLookedUpOnceAndOnlyForKeysThatMightBeWritten() throws IOException {
+    String skipped = entry("pg/a/sync", "pg1 -") + ",{'key':'pg/b/x','value':'v','lease':7}";
+
+    load(skipped + "," + items("pg/c/x", "pg/c/y"));
+
+    assertThat(requests)
+        .as("the two directories of c, and the batch")
+        .filteredOn(Request.Read.class::isInstance)
+        .hasSize(3);
+  }
+
+  @Test
+  void searchOfADirectoryEndsAtTheFirstProof() throws IOException {
+    put(SYNC, "pg1 -", 0);
+    put("pg/main/z", "v", 0);
+
+    load(items("pg/main/z")).printed("written 0, unchanged 1, kept 0, skipped 0\n");
+
+    assertThat(requests).as("pg/main/, and the batch").hasSize(2);
+  }
+
+  @Test
+  void valueThatWasOnALeaseIsNotProbed() throws IOException {
+    load("{'key':'a','value':'v','lease':7}");
+
+    assertThat(requests).isEmpty();
+  }
+
+  /** Returns the items of as many keys as a batch holds. They sort before all letters. */
+  private static String fullBatch() {
+    return items(
+        IntStream.range(0, StoreLimits.MAX_TXN_PARTS)
+            .mapToObj("%04d"::formatted)
+            .toArray(String[]::new));
+  }
+
+  private static String entry(String key, String value) {
+    return "{'key':'%s','value':'%s'}".formatted(key, value);
+  }
+
+  private static byte[] file(String items) {
+    return ("{'items':[" + items + "]}").replace('\'', '"').getBytes(UTF_8);
+  }
+
+  /** Runs an import that gets a signal once the server has received so many requests. */
+  private Failure interrupted(String items, int afterRequests, Path directory) throws Exception {
+    Duration timeout = Duration.ofSeconds(60);
+    try (FakeServer server = FakeServer.concurrent(this::serve);
+        ExportFile file =
+            ExportFile.copyOf("it", new ByteArrayInputStream(file(items)), directory)) {
+      List<ServerAddress> servers = ServerAddress.parseList(server.address(), "the test");
+      try (RangePages pages = new RangePages(servers, ConnectionSecurity.OPEN, timeout)) {
+        ClusterClient client = new ClusterClient(servers, ConnectionSecurity.OPEN, timeout);
+        Import job = new Import(client, pages, /* overwrite= */ false, /* force= */ false);
+        onRequest =
+            () -> {
+              if (requests.size() == afterRequests) {
+                job.interrupt(SIGTERM);
+              }
+            };
+        onRequest.run();
+        Failure failure = catchThrowableOfType(Failure.class, () -> job.run(file));
+        assertThat(failure).hasMessage("the import was interrupted");
+        return failure;
+      }
+    }
+  }
+
   /** Returns the items of a file in which these keys have the value "v". */
   private static String items(String... keys) {
     return List.of(keys).stream()
@@ -211,11 +432,10 @@ final class ImportTest {
   }
 
   private Program.Run load(String items, String... options) throws IOException {
-    byte[] file = ("{'items':[" + items + "]}").replace('\'', '"').getBytes(UTF_8);
     try (FakeServer server = FakeServer.concurrent(this::serve)) {
       List<String> words = new ArrayList<>(List.of("--server", server.address(), "IMPORT", "-"));
       words.addAll(List.of(options));
-      return new Program().reading(file).run(words.toArray(String[]::new));
+      return new Program().reading(file(items)).run(words.toArray(String[]::new));
     }
   }
 
@@ -232,8 +452,10 @@ final class ImportTest {
   }
 
   private synchronized Response answer(Request request) {
+    requests.add(request);
+    onRequest.run();
     if (forbidden.test(request)) {
-      return Response.Failed.of(ErrorCode.FORBIDDEN, "no right");
+      return refusal;
     }
     if (request instanceof Request.Read read) {
       return Responses.of(request, table.read(read.txn()));
