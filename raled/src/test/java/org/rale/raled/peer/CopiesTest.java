@@ -99,6 +99,17 @@ final class CopiesTest {
   }
 
   @Test
+  void S_24_warningStaysWhileTheOriginalIsRecorded() throws Exception {
+    S_24_copyThatStartsBesideTheOriginalIsTold();
+    // Another call of the copy would renew the warning.
+    nodes.remove(copy);
+    copy.close();
+    one.transport.publish(view(Map.of()));
+    // The peer loop runs this after it has taken the view.
+    assertThat(one.network.loops().peerLoop().submit(one.transport::copyWarning).get()).isPresent();
+  }
+
+  @Test
   void S_24_warningEndsWhenTheMemberAnswersElsewhere() throws Exception {
     S_24_copyThatStartsBesideTheOriginalIsTold();
     nodes.remove(original);
