@@ -38,7 +38,7 @@ public final class CertificateUsage {
         });
   }
 
-  private synchronized void count(Name name, int more) {
+  synchronized void count(Name name, int more) {
     Use before = uses.get(name);
     uses.put(
         name,
