@@ -107,4 +107,11 @@ final class NewClusterRulesTest {
     opened.db().close();
     assertThat(Contents.of(opened.recovered()).hardState()).isEqualTo(new HardState(9, 0));
   }
+
+  /** The operator must repeat this text to confirm a forced cluster. */
+  @ParameterizedTest
+  @CsvSource({"193, 00000000000000c1", "-2, fffffffffffffffe"})
+  void clusterIdIsShownAsSixteenHexDigits(long id, String shown) {
+    assertThat(NewCluster.hex(id)).isEqualTo(shown);
+  }
 }

@@ -221,7 +221,8 @@ class FreshStartTest {
             "1:node1:127.0.0.1:1:1, 2:node2:127.0.0.1:2:2,"
                 + " 3:node3:127.0.0.1:3:3 (learner), 4:node4")
         .contains("index 2 of term 3, and no key has a later revision; the highest term is 4")
-        .contains("table       1 keys", "loses every change after index 2");
+        .contains("table       1 keys", "loses every change after index 2")
+        .contains("Type the id of the cluster to continue");
     assertThat(newCluster().hardState()).isEqualTo(new HardState(5, 0));
     assertThat(run(null)).as("a later start").isZero();
     assertThat(started()).isTrue();
@@ -632,6 +633,7 @@ class FreshStartTest {
     FileStorage.open(data).close();
     assertThat(newCluster().lastIndex()).isGreaterThan(GAP);
     assertThat(data).isDirectoryContaining("glob:**/cluster.db.saved.old-*");
+    assertThat(err()).contains("cluster.db.saved is kept as " + data);
   }
 
   /** Starts the node with --restore --replace, and returns whether that has replaced its data. */
