@@ -253,18 +253,18 @@ final class ImportTest {
     assertThat(failure.hint()).startsWith("Repeat the command");
   }
 
-  /** Each key has one byte, and counts twice, since it is in a condition too. */
+  /** Each key has two bytes, and counts twice, since it is in a condition too. */
   @ParameterizedTest
   @CsvSource({
-    "262142 262142, 1",
-    "262142 262143, 2",
+    "262140 262140, 1",
+    "262140 262141, 2",
     "200000 200000 200000 200000, 2",
     "0 600000 0, 3"
   })
   void batchHoldsHalfAMegabyteOrOneLongerItem(String lengths, int batches) throws IOException {
     List<String> items = new ArrayList<>();
     for (String length : lengths.split(" ")) {
-      items.add(entry(String.valueOf(items.size()), "v".repeat(Integer.parseInt(length))));
+      items.add(entry("k" + items.size(), "v".repeat(Integer.parseInt(length))));
     }
 
     assertThat(load(String.join(",", items)).exit()).isZero();
@@ -371,6 +371,8 @@ final class ImportTest {
   void searchOfADirectoryEndsAtTheFirstProof() throws IOException {
     put(SYNC, "pg1 -", 0);
     put("pg/main/z", "v", 0);
+    // The next request must not take the unread rest of this reply for its own.
+    put("pg/main/zz", "v".repeat(500_000), 0);
 
     load(items("pg/main/z")).printed("written 0, unchanged 1, kept 0, skipped 0\n");
 
