@@ -33,6 +33,21 @@ public final class ReplyRenderer {
         : AccessReplies.render(form, response);
   }
 
+  /**
+   * Returns a server's JSON reply with the id of this form, for a request that was passed on
+   * without it. The reply keeps members that this release does not know.
+   */
+  public static byte[] withId(Form.Json form, String reply) {
+    String line = reply;
+    if (form.id() != null) {
+      // A server puts the id behind the status, which comes first and has no comma or brace.
+      int comma = reply.indexOf(',');
+      int at = comma < 0 ? reply.lastIndexOf('}') : comma;
+      line = reply.substring(0, at) + ",\"id\":" + form.id() + reply.substring(at);
+    }
+    return line.getBytes(StandardCharsets.UTF_8);
+  }
+
   public static byte[] render(ParsedLine.Rejected rejected) {
     return render(rejected.form(), rejected.failure());
   }

@@ -74,8 +74,12 @@ final class EmbeddedStore implements AutoCloseable {
     return server.requests();
   }
 
+  String address() {
+    return server.address();
+  }
+
   Program program() {
-    return new Program().with("RALE_SERVER", server.address());
+    return new Program().with("RALE_SERVER", address());
   }
 
   @Override

@@ -47,6 +47,7 @@ class UsageTest {
         "STOP",
         "TRANSFER",
         "TXN",
+        "BATCH",
         "USER",
         "INIT",
         "JOIN",
@@ -189,10 +190,10 @@ class UsageTest {
         .failed(
             2,
             "ralectrl: error: %s\n".formatted(message)
-                + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, DOCTOR, GET,"
-                + " HELP, IMPORT, INIT, JOIN, KEYS, LEADER, LEASE, LIST, LOCK, MOVE, PING, PUT,"
-                + " REMOVE, ROLE, ROTATE, START, STATUS, STOP, TOKEN, TRANSFER, TXN, USER, WAIT,"
-                + " WATCH, WATCH-LEADER.\n");
+                + "ralectrl: hint: Commands: ADD, BACKUP, BATCH, BENCH, CAS, DB, DELETE, DOCTOR,"
+                + " GET, HELP, IMPORT, INIT, JOIN, KEYS, LEADER, LEASE, LIST, LOCK, MOVE, PING,"
+                + " PUT, REMOVE, ROLE, ROTATE, START, STATUS, STOP, TOKEN, TRANSFER, TXN, USER,"
+                + " WAIT, WATCH, WATCH-LEADER.\n");
   }
 
   @Test

@@ -20,6 +20,7 @@ public final class Catalog {
           "WATCH",
           "WAIT",
           "TXN",
+          "BATCH",
           "LEASE",
           "LOCK",
           "STATUS",
@@ -64,6 +65,7 @@ public final class Catalog {
       case "WATCH" -> new WatchCommand();
       case "WAIT" -> new WaitCommand();
       case "TXN" -> new TxnCommand();
+      case "BATCH" -> new BatchCommand();
       case "LEASE" -> new LeaseCommand();
       case "LOCK" -> new LockCommand();
       case "STATUS" -> new StatusCommand();

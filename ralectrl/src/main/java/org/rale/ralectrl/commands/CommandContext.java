@@ -117,15 +117,23 @@ public record CommandContext(
   /** Sends a request about users and prints the reply. */
   <R extends AccessResponse> void show(AccessRequest request, Class<R> type, AccessText<R> text)
       throws Failure, IOException {
-    boolean hashes =
-        request instanceof AccessRequest.AddUser || request instanceof AccessRequest.SetPassword;
-    Duration limit = timeout(hashes ? PASSWORD_TIMEOUT : REQUEST_TIMEOUT);
+    Duration limit = timeout(timeoutOf(request));
     AccessClient.Reply reply = new AccessClient(servers(), access, limit).ask(request);
     if (output.isJson()) {
       output.line(reply.json());
     } else {
       text.print(type.cast(reply.response()));
     }
+  }
+
+  /** Returns the default timeout of a request about users. */
+  static Duration timeoutOf(AccessRequest request) {
+    if (request instanceof AccessRequest.AddUser || request instanceof AccessRequest.SetPassword) {
+      return PASSWORD_TIMEOUT;
+    }
+    boolean slow =
+        request instanceof AccessRequest.Rotate || request instanceof AccessRequest.CreateToken;
+    return slow ? LONG_TIMEOUT : REQUEST_TIMEOUT;
   }
 
   /** Changes users or roles and prints the confirmation. */

@@ -94,7 +94,7 @@ final class DeleteCommand implements Subcommand {
         });
   }
 
-  private static void refuseAgentKeys(Bytes prefix, RangePages pages) throws Failure {
+  static void refuseAgentKeys(Bytes prefix, RangePages pages) throws Failure {
     Bytes found = AgentKeys.find(prefix, pages);
     if (found != null) {
       throw Failure.of(
@@ -104,7 +104,8 @@ final class DeleteCommand implements Subcommand {
           List.of("Without them, a stale server could be promoted. Nothing was deleted."),
           AgentKeys.areInUse(prefix, pages)
               ? "Use a longer prefix. Agents that use these keys are still running."
-              : "Use a longer prefix, or --force if that cluster no longer exists.");
+              : "Use a longer prefix, or ralectrl DELETE --force if that cluster no longer"
+                  + " exists.");
     }
   }
 

@@ -83,10 +83,11 @@ class ShellIT {
     }
   }
 
+  /** {@link BatchIT} has the examples of BATCH. */
   @Test
   void everyExampleIsTestedHere() throws Exception {
     String pages = Files.readString(COMMANDS) + Files.readString(FUNCTION);
-    assertThat(pages.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 8);
+    assertThat(pages.split("```sh\n")).as("test a new example through a restart").hasSize(1 + 9);
   }
 
   @Test

@@ -82,6 +82,17 @@ public final class ClusterClient {
     return new Call(request, limit).run();
   }
 
+  /**
+   * Like {@link #ask(Request)}, but for a request that waits for a change.
+   *
+   * @param wait how long the servers wait in all. The timeout comes on top of that
+   */
+  public ServerReply await(Request request, Duration wait) throws Failure {
+    Call call = new Call(request, wait.plus(timeout));
+    call.waitEnd = Deadline.in(wait);
+    return call.run();
+  }
+
   /** A server, and its reply to STATUS. */
   public record Member(ServerAddress server, ServerReply status) {}
 
@@ -117,6 +128,9 @@ public final class ClusterClient {
     private int pass;
     private boolean seeksMember;
 
+    /** When a server stops waiting for a change; null if the request waits for none. */
+    private @Nullable Deadline waitEnd;
+
     /** The first server that {@link #seeksMember} has passed over. */
     private @Nullable Member outsider;
 
@@ -124,7 +138,7 @@ public final class ClusterClient {
       deadline = Deadline.in(limit);
       rule = RetryRule.of(request);
       log = new AttemptLog(request, seconds(limit));
-      next = request instanceof Request.Change change ? withClientId(change) : request;
+      next = request instanceof Request.Change change ? new ChangeNumbers().next(change) : request;
     }
 
     ServerReply run() throws Failure {
@@ -188,7 +202,7 @@ public final class ClusterClient {
         }
         Attempt attempt = attempt(connection, part, hasChoice);
         ServerReply reply = attempt.reply();
-        if (kept != null && reply != null && !(reply.response() instanceof Response.Failed)) {
+        if (kept != null && reply != null && leavesConnectionUsable(reply)) {
           kept.keep(server, connection);
           connection = null;
         }
@@ -206,6 +220,15 @@ public final class ClusterClient {
         throws IOException {
       if (next instanceof Request.Change change) {
         return attemptChange(connection, change, part);
+      }
+      if (waitEnd != null) {
+        long waitMs = Math.max(1, waitEnd.leftMs());
+        Duration share = timeout.dividedBy(listed.size());
+        return exchange(
+            connection,
+            next,
+            Protocol.writeWaiting(next, waitMs),
+            Deadline.in(share.plusMillis(waitMs)));
       }
       if (rule != RetryRule.NEVER) {
         return attemptOther(connection, next, part);
@@ -251,6 +274,13 @@ public final class ClusterClient {
     };
   }
 
+  /** After any other error, the server may be about to close the connection. */
+  private static boolean leavesConnectionUsable(ServerReply reply) {
+    return !(reply.response() instanceof Response.Failed failed)
+        || failed.code() == ErrorCode.KEY_NOT_FOUND
+        || failed.code() == ErrorCode.REVISION_MISMATCH;
+  }
+
   private static boolean isUnknown(ServerReply reply) {
     return reply.response() instanceof Response.Failed failed
         && failed.code() == ErrorCode.UNKNOWN_OUTCOME;
@@ -283,8 +313,12 @@ public final class ClusterClient {
 
   private static Attempt attemptOther(
       ServerConnection connection, Request request, Deadline deadline) {
-    ServerConnection.Exchange exchange =
-        connection.exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
+    return exchange(connection, request, Protocol.write(request, deadline.leftMs()), deadline);
+  }
+
+  private static Attempt exchange(
+      ServerConnection connection, Request request, byte[] line, Deadline deadline) {
+    ServerConnection.Exchange exchange = connection.exchange(line, 1, deadline);
     return exchange.lines().isEmpty()
         ? noReply(exchange, 0)
         : parsed(request, exchange.lines().get(0), 0);
@@ -338,12 +372,6 @@ public final class ClusterClient {
     return new Attempt(null, exchange.sent(), exchange.error(), applied);
   }
 
-  private static Request.Change withClientId(Request.Change change) {
-    RandomId id = RandomId.next();
-    Origin origin = new Origin(id.high(), id.low(), 1, 0, /* retry= */ false, 0);
-    return new Request.Change(change.command().withOrigin(origin));
-  }
-
   /**
    * Marks the change as a retry. Later retries keep the log index of the first one, because a newer
    * index may already include the change.
@@ -354,7 +382,13 @@ public final class ClusterClient {
       return change;
     }
     Origin retry =
-        new Origin(first.clientHigh(), first.clientLow(), first.sequence(), 0, true, appliedBefore);
+        new Origin(
+            first.clientHigh(),
+            first.clientLow(),
+            first.sequence(),
+            first.acknowledged(),
+            /* retry= */ true,
+            first.since() == 0 ? appliedBefore : first.since());
     return new Request.Change(change.command().withOrigin(retry));
   }
 

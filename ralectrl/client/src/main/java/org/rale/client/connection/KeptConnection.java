@@ -1,14 +1,18 @@
 package org.rale.client.connection;
 
 import java.io.Closeable;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the connection of a {@link ClusterClient} between its requests, which spares each of them a
- * handshake and a login. It suits requests in quick succession: after a long pause, the network may
- * have dropped the connection without notice.
+ * handshake and a login.
  */
 public final class KeptConnection implements Closeable {
+  /** After a longer pause, the network may have dropped the connection without notice. */
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+
+  private Deadline expiry = new Deadline(0);
   private @Nullable ServerAddress server;
   private @Nullable ServerConnection connection;
 
@@ -17,7 +21,7 @@ public final class KeptConnection implements Closeable {
   @SuppressWarnings("ReferenceEquality")
   synchronized @Nullable ServerConnection take(ServerAddress wanted) {
     ServerConnection kept = connection;
-    if (kept != null && wanted == server && kept.isIdle()) {
+    if (kept != null && wanted == server && !expiry.isOver() && kept.isIdle()) {
       connection = null;
       return kept;
     }
@@ -30,6 +34,7 @@ public final class KeptConnection implements Closeable {
     close();
     server = to;
     connection = idle;
+    expiry = Deadline.in(LONGEST_PAUSE);
   }
 
   @Override

@@ -51,6 +51,12 @@ final class Protocol {
     return withLineEnd(RequestWriter.toJson(request, OptionalInt.of(timeoutMs(leftMs))));
   }
 
+  /** Returns a request for which the server waits exactly this many milliseconds. */
+  static byte[] writeWaiting(Request request, long waitMs) {
+    return withLineEnd(
+        RequestWriter.toJson(request, OptionalInt.of(Math.clamp(waitMs, 1, MAX_TIMEOUT_MS))));
+  }
+
   private static byte[] withLineEnd(byte[] line) {
     byte[] withLineEnd = Arrays.copyOf(line, line.length + 1);
     withLineEnd[line.length] = '\n';
