@@ -279,14 +279,76 @@ class BatchTest {
     }
   }
 
-  @Test
-  void watchWaitsItsWholeTimeAtTheFirstOfSeveralServers() throws IOException {
-    String none = "{\"status\":\"ok\",\"events\":[],\"revision\":9}";
-    try (FakeServer first = FakeServer.tcp(FakeServer.replying(none));
+  /** Gives these replies in turn, whatever is asked. */
+  private static FakeServer answering(String... replies) throws IOException {
+    AtomicInteger next = new AtomicInteger();
+    return FakeServer.tcp(peer -> {
+      while (peer.read() != null) {
+        peer.write(replies[next.getAndIncrement()].replace('\'', '"') + "\n");
+      }
+    });
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          WATCH a FROM 1 50000|{'status':'ok','events':[],'revision':9}|'from':9|{'status':'ok','events':[{'event':'DELETE','key':'a','revision':10}],'revision':10}|DELETE
+          WAIT a 0 50000|{'status':'error','code':'TIMEOUT','message':'no'}|'revision':0|{'status':'ok','key':'a','value':'v','revision':3,'created_revision':3,'version':1}|OK: v
+          WATCH-LEADER 1 2 50000|{'status':'ok','leader_id':1,'term':2}|'term':2|{'status':'ok','leader_id':1,'term':3}|term=3
+          WATCH-LEADER 1 2 50000|{'status':'ok','leader_id':1,'term':2}|'term':2|{'status':'ok','leader_id':-1,'term':2}|leader_id=-1
+          """)
+  void longWaitIsMadeOfShortPollsAtOneServer(
+      String line, String nothing, String continued, String news, String printed)
+      throws IOException {
+    try (FakeServer first = answering(nothing, news);
         FakeServer second = FakeServer.tcp(FakeServer.silent())) {
-      assertThat(batch(at(first, second), "WATCH a FROM 1 50000").exit()).isZero();
-      assertThat(first.requests().getLast()).containsPattern("\"timeout_ms\":(4\\d|50)\\d{3}");
+      assertThat(batch(at(first, second), line).out()).contains(printed).hasLineCount(1);
+      assertThat(first.requests()).hasSize(2).allMatch(sent -> sent.contains("_ms\":2000}"));
+      assertThat(first.requests().getLast()).contains(continued.replace('\'', '"'));
+      assertThat(second.requests()).isEmpty();
     }
+  }
+
+  @Test
+  void waitGoesOnAtAnotherServerIfOneHangsOrCannotTell() throws IOException {
+    store.require("PUT a 1");
+    String undecided = "{'status':'error','code':'TIMEOUT','message':'not yet','revision':4}";
+    try (FakeServer hung = FakeServer.tcp(FakeServer.silent());
+        FakeServer unsure = answering(undecided)) {
+      String servers = String.join(",", hung.address(), unsure.address(), store.address());
+      batch(new Program().with("RALE_SERVER", servers), "WAIT a 0 50000").printed("OK: 1\n");
+    }
+  }
+
+  @Test
+  void watchWithoutARevisionDoesNotWait() {
+    assertThat(batch("WATCH a\nWATCH-LEADER").out()).hasLineCount(2);
+    assertThat(store.requests()).hasSize(2);
+  }
+
+  @Test
+  void timeoutOfALineIsTheServersAndLeavesTimeToFindOne() throws IOException {
+    String servers = FakeServer.closedAddress() + "," + store.address();
+    Program.Run run =
+        batch(new Program().with("RALE_SERVER", servers), "{'command':'PING','timeout_ms':1}");
+    assertThat(run.exit()).isZero();
+    assertThat(store.requests()).singleElement().asString().contains("\"timeout_ms\":1}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16BE", "UTF-16LE"})
+  void inputInUtf16IsNamed(String charset) throws IOException {
+    Program.Run run = store.program().reading("\uFEFFGET a\n".getBytes(charset)).run("BATCH");
+    assertThat(run.out()).isEqualTo("ERROR: the input is in UTF-16; save it as UTF-8\n");
+  }
+
+  @Test
+  void errorInJsonNamesTheLine() {
+    assertThat(batch("PING\nGET missing", "--output", "json").err())
+        .contains("\"code\":\"KEY_NOT_FOUND\"", "That was line 2.");
   }
 
   @Test

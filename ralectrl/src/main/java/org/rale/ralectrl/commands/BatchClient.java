@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.client.connection.AccessClient;
 import org.rale.client.connection.ChangeNumbers;
 import org.rale.client.connection.ClusterClient;
+import org.rale.client.connection.Deadline;
 import org.rale.client.connection.KeptConnection;
 import org.rale.client.connection.RangePages;
 import org.rale.client.connection.ServerAddress;
@@ -25,11 +26,13 @@ import org.rale.protocol.ReplyRenderer;
 import org.rale.request.AccessRequest;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /** Sends a line of the protocol as the command of the same name would, and words its reply. */
 final class BatchClient implements Closeable {
   private static final String TEXT_ERROR = "ERROR: ";
+  private static final long POLL_MS = 2_000;
 
   private final CommandContext context;
   private final List<ServerAddress> servers;
@@ -87,11 +90,10 @@ final class BatchClient implements Closeable {
   }
 
   private ServerReply ask(Request request, OptionalInt timeoutMs) throws Failure, IOException {
-    Duration limit = limit(timeoutMs, CommandContext.REQUEST_TIMEOUT);
     return switch (request) {
       case Request.Change change -> {
-        spareAgentKeys(change, limit);
-        yield cluster.ask(numbers.next(change), limit);
+        spareAgentKeys(change);
+        yield askRetrying(numbers.next(change), timeoutMs);
       }
       case Request.Get _,
           Request.Read _,
@@ -101,8 +103,9 @@ final class BatchClient implements Closeable {
           Request.LeaseTime _,
           Request.Ping _,
           Request.Probe _ ->
-          cluster.ask(request, limit);
-      case Request.Watch _, Request.Wait _, Request.WatchLeader _ -> cluster.await(request, limit);
+          askRetrying(request, timeoutMs);
+      case Request.Watch _, Request.Wait _, Request.WatchLeader _ ->
+          await(request, limit(timeoutMs, CommandContext.REQUEST_TIMEOUT));
       case Request.Status _, Request.ListNodes _ -> view(request);
       // A node that has lost its data would found a second cluster on an ADD of itself.
       case Request.Add _, Request.Remove _, Request.Move _, Request.Transfer _ ->
@@ -114,11 +117,54 @@ final class BatchClient implements Closeable {
     };
   }
 
+  private ServerReply askRetrying(Request request, OptionalInt timeoutMs) throws Failure {
+    return timeoutMs.isPresent()
+        ? cluster.askAllowing(request, Duration.ofMillis(timeoutMs.getAsInt()))
+        : cluster.ask(request);
+  }
+
+  /** Waits in short polls, so that a server that hangs is soon left for another. */
+  private ServerReply await(Request first, Duration wait) throws Failure {
+    Deadline end = Deadline.in(wait);
+    Request request = first;
+    while (true) {
+      long leftMs = end.leftMs();
+      boolean last = leftMs <= POLL_MS;
+      try {
+        ServerReply reply =
+            cluster.askAllowing(request, Duration.ofMillis(Math.min(leftMs, POLL_MS)));
+        Request next = last ? null : continuation(request, reply.response());
+        if (next == null) {
+          return reply;
+        }
+        request = next;
+      } catch (Failure e) {
+        if (last || e.code() != ErrorCode.TIMEOUT) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** Returns the request that goes on waiting, or null if the response has news. */
+  private static @Nullable Request continuation(Request request, Response response) {
+    if (request instanceof Request.Watch watch && response instanceof Response.Events events) {
+      boolean idle = watch.from() >= 0 && events.changes().isEmpty();
+      return idle ? new Request.Watch(watch.prefix(), events.revision()) : null;
+    }
+    boolean sameLeader =
+        request instanceof Request.WatchLeader(int leaderId, long term)
+            && response instanceof Response.Leader leader
+            && leader.leaderId() == leaderId
+            && leader.term() == term;
+    return sameLeader ? request : null;
+  }
+
   /** The protocol's only nested transaction is the DELETE of a prefix. */
-  private void spareAgentKeys(Request.Change change, Duration limit) throws Failure {
+  private void spareAgentKeys(Request.Change change) throws Failure {
     if (change.command() instanceof StoreCommand.NestedTxn nested
         && nested.txn().then().getFirst() instanceof Step.Delete delete) {
-      try (RangePages pages = new RangePages(servers, context.access(), limit)) {
+      try (RangePages pages = new RangePages(servers, context.access(), timeout)) {
         DeleteCommand.refuseAgentKeys(delete.range().from(), pages);
       }
     }

@@ -13,6 +13,7 @@ import org.rale.client.syntax.Option;
 import org.rale.client.syntax.ParsedArguments;
 import org.rale.client.syntax.Syntax;
 import org.rale.client.syntax.ValueParser;
+import org.rale.owner.FileErrors;
 import org.rale.protocol.ParsedLine;
 
 /** Sends many lines of the protocol with one start of Java. */
@@ -59,7 +60,8 @@ final class BatchCommand implements Subcommand {
       return Files.newInputStream(file);
     } catch (IOException e) {
       throw Failure.usage(
-          "could not read %s: %s".formatted(name, e), "Specify a file, or - for standard input.");
+          "could not read %s: %s".formatted(name, FileErrors.reason(e)),
+          "Specify a file, or - for standard input.");
     }
   }
 
@@ -72,19 +74,29 @@ final class BatchCommand implements Subcommand {
         line != null && !(line instanceof ParsedLine.Quit);
         line = lines.next()) {
       BatchClient.Reply reply = client.send(line);
-      context.output().value(Bytes.wrap(reply.line()), /* newline= */ true);
+      try {
+        context.output().value(Bytes.wrap(reply.line()), /* newline= */ true);
+      } catch (IOException e) {
+        throw new IOException(
+            "the reply to line %d was lost: %s".formatted(lines.number(), e.getMessage()), e);
+      }
       Failure failure = reply.failure();
       if (failure == null) {
         continue;
       } else if (!keepGoing) {
-        throw failure.with(
-            List.of("That was line %d. No later line was sent.".formatted(lines.number())));
+        throw with(failure, "That was line %d. No later line was sent.".formatted(lines.number()));
       } else if (errors++ == 0) {
-        first = failure.with(List.of("That was line %d.".formatted(lines.number())));
+        first = with(failure, "That was line %d.".formatted(lines.number()));
       }
     }
     if (first != null) {
-      throw first.with(List.of("Lines with an error: %d of %d.".formatted(errors, lines.number())));
+      throw with(first, "Lines with an error: %d of %d.".formatted(errors, lines.number()));
     }
+  }
+
+  /** Adds a detail, and drops the server's own JSON, which would not have it. */
+  private static Failure with(Failure cause, String detail) {
+    return Failure.of(cause.exitCode(), cause.code(), cause.text(), cause.details(), cause.hint())
+        .with(List.of(detail));
   }
 }

@@ -47,6 +47,11 @@ final class RequestLines {
       return new ParsedLine.Rejected(
           Failed.of(ErrorCode.LINE_TOO_LONG, refusal.failure().message()), refusal.form());
     }
+    if (number == 1 && isUtf16(line)) {
+      return new ParsedLine.Rejected(
+          Failed.of(ErrorCode.BAD_REQUEST, "the input is in UTF-16", "save it as UTF-8"),
+          new Form.Text(null));
+    }
     int mark = BYTE_ORDER_MARK.length;
     boolean marked =
         number == 1
@@ -77,6 +82,12 @@ final class RequestLines {
       }
     }
     return line.toByteArray();
+  }
+
+  /** Recognizes its byte order mark, in either order. */
+  private static boolean isUtf16(byte[] line) {
+    int start = line.length < 2 ? 0 : (line[0] & 0xff) << 8 | (line[1] & 0xff);
+    return start == 0xfeff || start == 0xfffe;
   }
 
   private static boolean isBlank(byte[] line, int start) {

@@ -64,6 +64,10 @@ class BatchIT {
         assertThat(script.exitCode()).as(script.output()).isZero();
         assertThat(script.output()).contains("\"key\":\"hosts/web3\"", "\nadded on ");
       }
+      try (Script script = new Script(node, home, "ralectrl BATCH <&-")) {
+        assertThat(script.exitCode()).isOne();
+        assertThat(script.output()).contains("standard input or output failed");
+      }
     }
   }
 }

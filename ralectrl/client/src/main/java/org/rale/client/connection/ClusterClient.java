@@ -83,13 +83,12 @@ public final class ClusterClient {
   }
 
   /**
-   * Like {@link #ask(Request)}, but for a request that waits for a change.
-   *
-   * @param wait how long the servers wait in all. The timeout comes on top of that
+   * Like {@link #ask(Request)}, but tells each server to take exactly this time, and no share of
+   * the timeout. The timeout comes on top, for reaching a server. For requests that may be retried.
    */
-  public ServerReply await(Request request, Duration wait) throws Failure {
-    Call call = new Call(request, wait.plus(timeout));
-    call.waitEnd = Deadline.in(wait);
+  public ServerReply askAllowing(Request request, Duration serverTime) throws Failure {
+    Call call = new Call(request, serverTime.plus(timeout));
+    call.serverTime = serverTime;
     return call.run();
   }
 
@@ -128,8 +127,8 @@ public final class ClusterClient {
     private int pass;
     private boolean seeksMember;
 
-    /** When a server stops waiting for a change; null if the request waits for none. */
-    private @Nullable Deadline waitEnd;
+    /** How long each server may take; null for its share of the remaining time. */
+    private @Nullable Duration serverTime;
 
     /** The first server that {@link #seeksMember} has passed over. */
     private @Nullable Member outsider;
@@ -160,7 +159,10 @@ public final class ClusterClient {
       if (deadline.isOver()) {
         return null;
       }
-      Deadline part = deadline.part(remaining);
+      Deadline part =
+          serverTime == null
+              ? deadline.part(remaining)
+              : Deadline.in(serverTime.plus(timeout.dividedBy(listed.size())));
       Attempt attempt = attempt(server, part, /* hasChoice= */ pass == 0 && remaining > 1);
       ServerReply reply = attempt.reply();
       if (reply != null) {
@@ -174,7 +176,7 @@ public final class ClusterClient {
           // The user's own server, such as a control socket, may be of use again in a moment.
           log.note(server, failed.text());
           return null;
-        } else if (!shouldTryNextServer(reply, rule)) {
+        } else if (!shouldTryNextServer(reply, rule) || hasWaitedInVain(reply)) {
           return reply;
         }
         log.refused(server, reply);
@@ -192,6 +194,15 @@ public final class ClusterClient {
       }
       anotherPass |= attempt.sent() && (reply == null || isUnknown(reply));
       return null;
+    }
+
+    /** A server that does not know yet whether anything has changed gives its revision. */
+    private boolean hasWaitedInVain(ServerReply reply) {
+      return serverTime != null
+          && next instanceof Request.Wait
+          && reply.response() instanceof Response.Failed failed
+          && failed.code() == ErrorCode.TIMEOUT
+          && failed.revision() == 0;
     }
 
     private Attempt attempt(ServerAddress server, Deadline part, boolean hasChoice) throws Failure {
@@ -218,20 +229,14 @@ public final class ClusterClient {
 
     private Attempt attempt(ServerConnection connection, Deadline part, boolean hasChoice)
         throws IOException {
-      if (next instanceof Request.Change change) {
-        return attemptChange(connection, change, part);
-      }
-      if (waitEnd != null) {
-        long waitMs = Math.max(1, waitEnd.leftMs());
-        Duration share = timeout.dividedBy(listed.size());
-        return exchange(
-            connection,
-            next,
-            Protocol.writeWaiting(next, waitMs),
-            Deadline.in(share.plusMillis(waitMs)));
-      }
       if (rule != RetryRule.NEVER) {
-        return attemptOther(connection, next, part);
+        byte[] line =
+            serverTime == null
+                ? Protocol.write(next, part.leftMs())
+                : Protocol.writeAllowing(next, serverTime);
+        return next instanceof Request.Change change
+            ? attemptChange(connection, change, line, part)
+            : exchange(connection, next, line, part);
       }
       // STOP is meant for this very node, however unwell it is.
       if (!(next instanceof Request.Stop)) {
@@ -329,10 +334,9 @@ public final class ClusterClient {
    * last_applied} of the STATUS reply, and this way it costs no extra round trip.
    */
   private static Attempt attemptChange(
-      ServerConnection connection, Request.Change change, Deadline deadline) {
+      ServerConnection connection, Request.Change change, byte[] second, Deadline deadline) {
     Request.Status status = new Request.Status();
     byte[] first = Protocol.write(status, deadline.leftMs());
-    byte[] second = Protocol.write(change, deadline.leftMs());
     byte[] both = Arrays.copyOf(first, first.length + second.length);
     System.arraycopy(second, 0, both, first.length, second.length);
     ServerConnection.Exchange exchange = connection.exchange(both, 2, deadline);

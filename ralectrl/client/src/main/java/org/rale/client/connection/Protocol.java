@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.OptionalInt;
 import org.rale.bytes.MalformedException;
@@ -51,10 +52,10 @@ final class Protocol {
     return withLineEnd(RequestWriter.toJson(request, OptionalInt.of(timeoutMs(leftMs))));
   }
 
-  /** Returns a request for which the server waits exactly this many milliseconds. */
-  static byte[] writeWaiting(Request request, long waitMs) {
-    return withLineEnd(
-        RequestWriter.toJson(request, OptionalInt.of(Math.clamp(waitMs, 1, MAX_TIMEOUT_MS))));
+  /** Returns a request for which the server may take exactly this time. */
+  static byte[] writeAllowing(Request request, Duration time) {
+    int ms = Math.clamp(time.toMillis(), 1, MAX_TIMEOUT_MS);
+    return withLineEnd(RequestWriter.toJson(request, OptionalInt.of(ms)));
   }
 
   private static byte[] withLineEnd(byte[] line) {
