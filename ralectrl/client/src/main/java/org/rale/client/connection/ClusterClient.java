@@ -37,6 +37,12 @@ public final class ClusterClient {
    */
   private static final int MAX_PASSES = 2;
 
+  /** An older index makes it likelier that the cluster can no longer judge a retry. */
+  private static final Duration STATUS_INTERVAL = Duration.ofMillis(200);
+
+  /** A log index that a server had applied, and until when it may stand for the present one. */
+  private record Applied(long index, Deadline expiry) {}
+
   private final List<ServerAddress> listed;
   private final ConnectionSecurity access;
   private final Duration timeout;
@@ -44,6 +50,9 @@ public final class ClusterClient {
 
   /** The servers in the order to try them. The one that replied last comes first. */
   private volatile List<ServerAddress> addresses;
+
+  /** From the last STATUS on the kept connection. */
+  private volatile @Nullable Applied recent;
 
   /**
    * @param addresses the servers, at least one, in the order to try them
@@ -209,6 +218,7 @@ public final class ClusterClient {
       ServerConnection connection = kept == null ? null : kept.take(server);
       try {
         if (connection == null) {
+          recent = null;
           connection = ServerConnection.open(server, access, part);
         }
         Attempt attempt = attempt(connection, part, hasChoice);
@@ -236,7 +246,7 @@ public final class ClusterClient {
                 : Protocol.writeAllowing(next, serverTime);
         return next instanceof Request.Change change
             ? attemptChange(connection, change, line, part)
-            : exchange(connection, next, line, part);
+            : exchange(connection, next, line, part, 0);
       }
       // STOP is meant for this very node, however unwell it is.
       if (!(next instanceof Request.Stop)) {
@@ -318,23 +328,28 @@ public final class ClusterClient {
 
   private static Attempt attemptOther(
       ServerConnection connection, Request request, Deadline deadline) {
-    return exchange(connection, request, Protocol.write(request, deadline.leftMs()), deadline);
+    return exchange(connection, request, Protocol.write(request, deadline.leftMs()), deadline, 0);
   }
 
   private static Attempt exchange(
-      ServerConnection connection, Request request, byte[] line, Deadline deadline) {
+      ServerConnection connection, Request request, byte[] line, Deadline deadline, long applied) {
     ServerConnection.Exchange exchange = connection.exchange(line, 1, deadline);
     return exchange.lines().isEmpty()
-        ? noReply(exchange, 0)
-        : parsed(request, exchange.lines().get(0), 0);
+        ? noReply(exchange, applied)
+        : parsed(request, exchange.lines().getFirst(), applied);
   }
 
   /**
    * Sends the change with a STATUS before it, both in one write. A retry has to send the {@code
-   * last_applied} of the STATUS reply, and this way it costs no extra round trip.
+   * last_applied} of the STATUS reply, and this way it costs no extra round trip. On a kept
+   * connection, a recent reply does as well.
    */
-  private static Attempt attemptChange(
+  private Attempt attemptChange(
       ServerConnection connection, Request.Change change, byte[] second, Deadline deadline) {
+    Applied known = recent;
+    if (known != null && !known.expiry().isOver()) {
+      return exchange(connection, change, second, deadline, known.index());
+    }
     Request.Status status = new Request.Status();
     byte[] first = Protocol.write(status, deadline.leftMs());
     byte[] both = Arrays.copyOf(first, first.length + second.length);
@@ -347,6 +362,10 @@ public final class ClusterClient {
       ServerReply toStatus = Protocol.read(status, exchange.lines().get(0));
       long applied = Protocol.lastApplied(toStatus.response());
       if (exchange.lines().size() == 2) {
+        recent =
+            kept == null || applied == 0
+                ? null
+                : new Applied(applied, Deadline.in(STATUS_INTERVAL));
         return parsed(change, exchange.lines().get(1), applied);
       }
       if (toStatus.response() instanceof Response.Failed && !exchange.timedOut()) {
