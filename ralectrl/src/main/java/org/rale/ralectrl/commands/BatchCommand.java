@@ -47,7 +47,7 @@ final class BatchCommand implements Subcommand {
     boolean piped = files.isEmpty() || files.getFirst().equals("-");
     try (InputStream input = piped ? context.input() : open(files.getFirst());
         BatchClient client = new BatchClient(context)) {
-      send(new RequestLines(input), client, arguments.has(KEEP_GOING), context);
+      send(new BatchInput(input), client, arguments.has(KEEP_GOING), context);
     }
   }
 
@@ -66,7 +66,7 @@ final class BatchCommand implements Subcommand {
   }
 
   private static void send(
-      RequestLines lines, BatchClient client, boolean keepGoing, CommandContext context)
+      BatchInput lines, BatchClient client, boolean keepGoing, CommandContext context)
       throws Failure, IOException {
     Failure first = null;
     long errors = 0;

@@ -14,7 +14,7 @@ import org.rale.request.Limits;
 import org.rale.request.Response.Failed;
 
 /** Parses a script's requests. It never waits for more than one line, so a script can converse. */
-final class RequestLines {
+final class BatchInput {
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
   /** The server applies its own max_value_size. */
@@ -26,7 +26,7 @@ final class RequestLines {
   /** Whether the rest of a refused line is still unread. It may have no end. */
   private boolean withinLongLine;
 
-  RequestLines(InputStream input) {
+  BatchInput(InputStream input) {
     this.input = new BufferedInputStream(input);
   }
 
