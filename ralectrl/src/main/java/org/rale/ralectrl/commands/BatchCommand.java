@@ -81,11 +81,9 @@ final class BatchCommand implements Subcommand {
             "the reply to line %d was lost: %s".formatted(lines.number(), e.getMessage()), e);
       }
       Failure failure = reply.failure();
-      if (failure == null) {
-        continue;
-      } else if (!keepGoing) {
+      if (failure != null && !keepGoing) {
         throw with(failure, "That was line %d. No later line was sent.".formatted(lines.number()));
-      } else if (errors++ == 0) {
+      } else if (failure != null && errors++ == 0) {
         first = with(failure, "That was line %d.".formatted(lines.number()));
       }
     }

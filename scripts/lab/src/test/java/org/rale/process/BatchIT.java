@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ class BatchIT {
 
   /** A key's version counts its changes, so a write that is applied twice shows. */
   @Test
+  @Tag("release")
   void S_15_noWriteIsLostOrAppliedTwiceWhenTheLeaderIsKilled() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon leader = cluster.leader();

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +131,7 @@ class ScriptCommandsIT {
   }
 
   @Test
+  @Tag("release")
   void importAndDeletionProtectOnlyWhatIsRalePgs() throws Exception {
     start(daemon());
     String lease = grant();
